@@ -1,5 +1,4 @@
 using System.Data.Common;
-using System.Runtime.CompilerServices;
 using Microsoft.Extensions.DependencyInjection;
 using Sched.Sdk;
 
@@ -12,9 +11,6 @@ namespace Sched.Hosting;
 internal sealed class Outbox(
     SchedClient client, SchedSettings settings, IServiceScopeFactory scopes, TimeProvider time) : IDisposable
 {
-    // Each transaction looks for the table again, because an application may create its database anew.
-    private readonly ConditionalWeakTable<DbTransaction, OutboxDatabase> _ready = [];
-
     public IReadOnlyList<OutboxDatabase> Databases { get; } =
         [.. (settings.Outbox?.GetInvocationList() ?? []).Select(
             connect => new OutboxDatabase((Func<IServiceProvider, DbConnection>)connect, scopes))];
@@ -27,17 +23,16 @@ internal sealed class Outbox(
             "The transaction has ended. Enqueue the job before the commit.");
         var job = await client.PrepareAsync(CountFromNow(request));
         var table = new OutboxTable(connection, transaction);
-        if (!_ready.TryGetValue(transaction, out var database))
-        {
-            database = await FindAsync(connection, await table.FindPlaceAsync(stop), stop);
-            if (!await table.ExistsAsync(stop))
-            {
-                await (OutboxSql.For(connection).CreatesInTransaction
-                    ? table.CreateAsync(stop)
-                    : database.CreateAsync(stop));
-            }
 
-            _ready.AddOrUpdate(transaction, database);
+        // Each job looks for the table again. Since the last one, a rollback may have removed the table, or the
+        // connection may have changed its schema. Even the transaction's object proves nothing: Npgsql uses it again.
+        var (place, exists) = await table.FindAsync(stop);
+        var database = await FindAsync(connection, place, stop);
+        if (!exists)
+        {
+            await (OutboxSql.For(connection).CreatesInTransaction
+                ? table.CreateAsync(stop)
+                : database.CreateAsync(stop));
         }
 
         await table.AddAsync(client.Namespace, job.Id, job.Bytes.ToArray(), stop);

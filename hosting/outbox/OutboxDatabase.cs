@@ -20,7 +20,8 @@ internal sealed class OutboxDatabase(Func<IServiceProvider, DbConnection> connec
     /// <summary>Connects, and returns whether the relay would find a table that is at this place.</summary>
     public async Task<bool> LeadsToAsync(string place, CancellationToken stop)
     {
-        _places[await ConnectAsync(static (table, end) => table.FindPlaceAsync(end), isLocking: false, stop)] = true;
+        var found = await ConnectAsync(static (table, end) => table.FindAsync(end), isLocking: false, stop);
+        _places[found.Place] = true;
         return Knows(place);
     }
 
@@ -36,7 +37,7 @@ internal sealed class OutboxDatabase(Func<IServiceProvider, DbConnection> connec
 
     /// <summary>Works with the table in a transaction. Returns the default if there is no table.</summary>
     public Task<T?> UseAsync<T>(Func<OutboxTable, Task<T>> work, CancellationToken stop) => ConnectAsync(
-        async (table, end) => await table.ExistsAsync(end) ? await work(table) : default,
+        async (table, end) => (await table.FindAsync(end)).Exists ? await work(table) : default,
         isLocking: true,
         stop);
 

@@ -12,7 +12,7 @@ internal sealed record OutboxSql
 
     public const string Add = "INSERT INTO sched_outbox (namespace, id, job) VALUES (@namespace, @id, @job)";
 
-    public const string Refuse = "UPDATE sched_outbox SET refused = @why WHERE position = @position";
+    public const string Refuse = "UPDATE sched_outbox SET refused = @why WHERE position = @position AND id = @id";
 
     public const string RetryRefused = "UPDATE sched_outbox SET refused = NULL WHERE refused IS NOT NULL";
 
@@ -35,6 +35,9 @@ internal sealed record OutboxSql
 
     /// <summary>Names the database and the schema where the connection finds the table, or would create it.</summary>
     public required string Place { get; init; }
+
+    /// <summary>Asks for <see cref="Place"/> and <see cref="Exists"/> in one round trip.</summary>
+    public string Find => $"SELECT ({Place}), ({Exists})";
 
     /// <summary>Reads the oldest rows that were not refused.</summary>
     public required string Read { get; init; }
@@ -135,8 +138,10 @@ internal sealed record OutboxSql
         ORDER BY position LIMIT {RowsPerReadMax}
         """;
 
-    public static string Remove(IEnumerable<long> positions) =>
-        $"DELETE FROM sched_outbox WHERE position IN ({string.Join(',', positions)})";
+    /// <summary>Deletes rows. The id of the row at position 7 is the parameter <c>@id7</c>.</summary>
+    public static string Remove(long[] positions) =>
+        $"DELETE FROM sched_outbox WHERE position IN ({string.Join(',', positions)}) "
+        + $"AND id IN ({string.Join(',', positions.Select(static position => $"@id{position}"))})";
 
     /// <summary>
     /// Finds the SQL for a connection. A profiler around the connection has types of its own, but its parameters are

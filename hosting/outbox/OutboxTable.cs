@@ -5,7 +5,10 @@ using System.Globalization;
 namespace Sched.Hosting;
 
 /// <summary>A job in the table.</summary>
-/// <param name="Position">The number of the row. Rows are submitted in this order.</param>
+/// <param name="Position">
+/// The number of the row. Rows are submitted in this order. A table that is created anew begins with 1 again, so only
+/// position and id together name a row.
+/// </param>
 /// <param name="Namespace">The namespace of the job.</param>
 /// <param name="Id">The id of the job.</param>
 /// <param name="Job">The job, as <see cref="Sdk.SchedClient.PrepareAsync"/> has written it.</param>
@@ -19,19 +22,15 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     private readonly OutboxSql _sql = OutboxSql.For(connection);
 
     /// <summary>
-    /// Names the server, the database and the schema in which the connection finds the table. The server has the name
-    /// that the connection uses.
+    /// Names the server, the database and the schema in which the connection looks for the table, and says whether the
+    /// table is there. The server has the name that the connection uses.
     /// </summary>
-    public async Task<string> FindPlaceAsync(CancellationToken stop)
+    public async Task<(string Place, bool Exists)> FindAsync(CancellationToken stop)
     {
-        await using var command = NewCommand(_sql.Place);
-        return $"{connection.DataSource} {await command.ExecuteScalarAsync(stop)}";
-    }
-
-    public async Task<bool> ExistsAsync(CancellationToken stop)
-    {
-        await using var command = NewCommand(_sql.Exists);
-        return Convert.ToInt64(await command.ExecuteScalarAsync(stop), CultureInfo.InvariantCulture) > 0;
+        await using var command = NewCommand(_sql.Find);
+        await using var reader = await command.ExecuteReaderAsync(stop);
+        await reader.ReadAsync(stop);
+        return ($"{connection.DataSource} {reader.GetValue(0)}", CountIn(reader, 1) > 0);
     }
 
     public Task CreateAsync(CancellationToken stop) => RunAsync(_sql.BeforeTable + _sql.Table, stop);
@@ -58,14 +57,17 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         return rows;
     }
 
-    public Task RemoveAsync(IEnumerable<OutboxRow> rows, CancellationToken stop) =>
-        RunAsync(OutboxSql.Remove(rows.Select(static row => row.Position)), stop);
+    public Task RemoveAsync(IReadOnlyList<OutboxRow> rows, CancellationToken stop) => RunAsync(
+        OutboxSql.Remove([.. rows.Select(static row => row.Position)]),
+        stop,
+        [.. rows.Select(static row => ($"@id{row.Position}", (object)row.Id))]);
 
     public Task RefuseAsync(OutboxRow row, string why, CancellationToken stop) => RunAsync(
         OutboxSql.Refuse,
         stop,
         ("@why", why),
-        ("@position", row.Position));
+        ("@position", row.Position),
+        ("@id", row.Id));
 
     /// <summary>Makes refused rows wait again.</summary>
     public Task RetryAsync(CancellationToken stop) =>
@@ -77,8 +79,12 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         await using var command = NewCommand(OutboxSql.CountRefused);
         await using var reader = await command.ExecuteReaderAsync(stop);
         await reader.ReadAsync(stop);
-        return (Convert.ToInt64(reader.GetValue(0), CultureInfo.InvariantCulture), reader.GetString(1));
+        return (CountIn(reader, 0), reader.GetString(1));
     }
+
+    // A count has 32 bits in SQL Server, and 64 in the others.
+    private static long CountIn(DbDataReader reader, int column) =>
+        Convert.ToInt64(reader.GetValue(column), CultureInfo.InvariantCulture);
 
     private async Task RunAsync(string sql, CancellationToken stop, params (string Name, object Value)[] parameters)
     {

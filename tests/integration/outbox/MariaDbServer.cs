@@ -22,7 +22,9 @@ public sealed class MariaDbServer : IAsyncLifetime
             return;
         }
 
-        string[] place = ["--no-defaults", $"--datadir={_folder}/data", $"--user={Environment.UserName}"];
+        // A server that starts deletes all temporary tables in its tmpdir, also those of other servers.
+        string[] place =
+            ["--no-defaults", $"--datadir={_folder}/data", $"--tmpdir={_folder}", $"--user={Environment.UserName}"];
         using (var create = new RunningProgram(
             "mariadb-install-db", [.. place, "--auth-root-authentication-method=normal", "--skip-test-db"]))
         {

@@ -122,6 +122,18 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_connection_works_on_after_its_first_job_was_rolled_back()
+    {
+        using var host = NewHost();
+        await using var connection = Connect(Database);
+        await connection.OpenAsync(Cancelled);
+        await PlaceInAsync(connection, host, [1], commits: false);
+
+        await PlaceInAsync(connection, host, [2]);
+        Assert.Equal(1, await CountAsync());
+    }
+
+    [Fact]
     public async Task A_job_in_a_second_database_is_refused_until_the_application_names_it()
     {
         var second = await CreateDatabaseAsync();
@@ -190,6 +202,12 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
     {
         await using var _ = connection ??= Connect(Database);
         await connection.OpenAsync(Cancelled);
+        await PlaceInAsync(connection, host, orders, commits);
+    }
+
+    /// <summary>The same with a connection that is open, and stays open.</summary>
+    protected static async Task PlaceInAsync(DbConnection connection, IHost host, int[] orders, bool commits = true)
+    {
         await using var transaction = await connection.BeginTransactionAsync(Cancelled);
         var jobs = host.Services.GetRequiredService<IJobs>();
         foreach (var order in orders)
@@ -318,6 +336,23 @@ public sealed class PostgreSqlOutboxTests(OneNode node, PostgreSqlServer server)
 {
     [Fact]
     public Task Two_first_transactions_at_once_create_one_table() => CheckFirstTransactionsAsync();
+
+    [Fact]
+    public async Task A_job_is_refused_when_its_connection_has_changed_to_a_schema_that_no_relay_reads()
+    {
+        using var host = NewHost();
+        await using var connection = new NpgsqlConnection(Database);
+        await connection.OpenAsync(Cancelled);
+        await PlaceInAsync(connection, host, [1]);
+        await using var change = new NpgsqlCommand(
+            "CREATE SCHEMA tenant CREATE TABLE sched_outbox (LIKE public.sched_outbox INCLUDING ALL); "
+            + "SET search_path = tenant",
+            connection);
+        await change.ExecuteNonQueryAsync(Cancelled);
+
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => PlaceInAsync(connection, host, [2]));
+        Assert.Contains(".tenant)", error.Message, StringComparison.Ordinal);
+    }
 
     protected override Task<string> CreateDatabaseAsync() => server.CreateDatabaseAsync();
 

@@ -19,7 +19,7 @@ public sealed class OutboxSqlTests
     {
         var sql = OutboxSql.SqlServer;
         Assert.All(
-            [sql.BeforeTable + sql.Table, sql.Exists, sql.Place, sql.Read, OutboxSql.Remove([1, 2])],
+            [sql.BeforeTable + sql.Table, sql.Find, sql.Read, OutboxSql.Remove([1, 2])],
             static text => Assert.Empty(ErrorsIn(text)));
         Assert.NotEmpty(ErrorsIn(OutboxSql.MySql.Read));
     }

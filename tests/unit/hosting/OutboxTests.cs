@@ -65,6 +65,23 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
+    public void A_transaction_works_on_after_it_went_back_to_a_savepoint_before_its_first_job()
+    {
+        using var shop = Start();
+        using (var transaction = _connection.BeginTransaction())
+        {
+            transaction.Save("empty");
+            Enqueue(shop, transaction, 7);
+            transaction.Rollback("empty");
+            Enqueue(shop, transaction, 8);
+            transaction.Commit();
+        }
+
+        Relay(shop);
+        Assert.Equal(["""order-placed {"number":8}"""], _submitted);
+    }
+
+    [Fact]
     public void A_relay_that_ends_between_submit_and_deletion_submits_the_same_job_again()
     {
         using var shop = Start();
@@ -110,6 +127,28 @@ public sealed class OutboxTests : IDisposable
         Relay(late);
 
         Assert.Equal(1, Relay(other));
+        Assert.EndsWith("""{"number":2}""", _submitted[^1], StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_relay_that_is_late_changes_no_job_of_a_table_that_was_created_anew(bool isAccepted)
+    {
+        using var shop = Start();
+        Place(shop, 1);
+        using var other = Start();
+        shop.Cluster.Serve = call =>
+        {
+            // The new row gets the number of the one that this relay has read.
+            Run("DROP TABLE sched_outbox");
+            Place(other, 2);
+            return isAccepted ? Accept(call) : AcceptEven(call);
+        };
+        Relay(shop);
+
+        shop.Cluster.Serve = Accept;
+        Assert.Equal(1, Relay(shop));
         Assert.EndsWith("""{"number":2}""", _submitted[^1], StringComparison.Ordinal);
     }
 
