@@ -1,3 +1,5 @@
+using Sched.Tests.Nodes;
+
 namespace Sched.JepsenStyle.Bench.Peers;
 
 /// <summary>
@@ -45,7 +47,7 @@ internal sealed class Comparison(Trial trial, int jobs, TimeSpan atLeast)
         var columns = new List<PeerColumn>();
         foreach (var peer in peers)
         {
-            if (peer.Programs.FirstOrDefault(static program => PeerProgram.Find(program) is null) is { } missing)
+            if (peer.Programs.FirstOrDefault(static program => !InstalledPrograms.Has(program)) is { } missing)
             {
                 await Console.Error.WriteLineAsync(
                     $"{peer.Name} is left out: no '{missing}' is on the PATH. Debian: apt-get install {peer.Package}");

@@ -9,17 +9,6 @@ internal sealed partial class PeerProgram
 {
     private const int LinesShown = 5;
 
-    // Debian keeps most programs of PostgreSQL off the PATH.
-    private const string DebiansPostgreSql = "/usr/lib/postgresql";
-
-    private static readonly string[] Places =
-    [
-        .. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator),
-        .. Directory.Exists(DebiansPostgreSql)
-            ? Directory.GetDirectories(DebiansPostgreSql).OrderDescending().Select(static each => $"{each}/bin")
-            : [],
-    ];
-
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
 
@@ -29,18 +18,14 @@ internal sealed partial class PeerProgram
     private PeerProgram(string folder, string[] command)
     {
         _log = Path.Combine(folder, $"{Guid.CreateVersion7():N}.log");
-        _process = RunningProgram.WithLog(
-            _log, "/usr/bin/env", [$"PATH={string.Join(Path.PathSeparator, Places)}", .. command]);
+        var path = string.Join(Path.PathSeparator, InstalledPrograms.Folders);
+        _process = RunningProgram.WithLog(_log, "/usr/bin/env", [$"PATH={path}", .. command]);
     }
-
-    /// <summary>Returns the path of a program; null if it is not installed.</summary>
-    public static string? Find(string program) =>
-        Places.Select(place => Path.Combine(place, program)).FirstOrDefault(File.Exists);
 
     /// <summary>Returns the version that a program prints, such as 15.18.</summary>
     public static async Task<string> VersionOfAsync(string program, CancellationToken cancellation)
     {
-        var start = new ProcessStartInfo(Find(program)!, ["--version"]) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(InstalledPrograms.Find(program)!, ["--version"]) { RedirectStandardOutput = true };
         using var process = Process.Start(start)!;
         var text = await process.StandardOutput.ReadToEndAsync(cancellation);
         await process.WaitForExitAsync(cancellation);

@@ -17,8 +17,7 @@ internal static class BareDebian
     {
         get
         {
-            var folders = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator);
-            var missing = Programs.Where(name => !folders.Any(folder => File.Exists(Path.Combine(folder, name))));
+            var missing = Programs.Where(static name => !InstalledPrograms.Has(name));
             return !Environment.IsPrivilegedProcess ? "It takes root to start machines."
                 : missing.Any() ? $"There is no {string.Join(" and no ", missing)} on the PATH."
                 : null;

@@ -43,7 +43,7 @@ public sealed class KubernetesTests
     public async Task An_api_server_accepts_the_file_and_makes_three_pods_with_volumes()
     {
         Assert.SkipUnless(
-            NetworkHosts.ArePossible && HasProgram("kube-apiserver") && HasProgram("kubectl") && HasProgram("etcd"),
+            NetworkHosts.ArePossible && Array.TrueForAll(["kube-apiserver", "kubectl", "etcd"], InstalledPrograms.Has),
             "It takes root, and kubernetes-server, kubernetes-client and etcd of conda-forge on the PATH.");
         var steps = new Guide(Programs.Programs.ContainersPage).Scripts("Kubernetes")[0].Split('\n');
         var folder = Directory.CreateTempSubdirectory("sched-kubernetes-");
@@ -65,7 +65,4 @@ public sealed class KubernetesTests
         Assert.All(["pod/sched-", "persistentvolumeclaim/data-sched-"], name =>
             Assert.All([0, 1, 2], number => Assert.Contains($"{name}{number}\n", end.Out, StringComparison.Ordinal)));
     }
-
-    private static bool HasProgram(string name) => Environment.GetEnvironmentVariable("PATH")!
-        .Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, name)));
 }

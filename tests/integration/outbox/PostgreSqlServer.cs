@@ -15,7 +15,9 @@ public sealed class PostgreSqlServer : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        if (OperatingSystem.IsWindows() || Find("initdb") is not { } initdb || Find("postgres") is not { } postgres)
+        if (OperatingSystem.IsWindows()
+            || InstalledPrograms.Find("initdb") is not { } initdb
+            || InstalledPrograms.Find("postgres") is not { } postgres)
         {
             return;
         }
@@ -69,13 +71,4 @@ public sealed class PostgreSqlServer : IAsyncLifetime
         ? new RunningProgram(
             "setpriv", ["--reuid=postgres", "--regid=postgres", "--clear-groups", program, .. arguments], "", _folder)
         : new RunningProgram(program, arguments, "", _folder);
-
-    // Debian keeps these programs off the PATH.
-    private static string? Find(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
-        .Concat(Directory.Exists("/usr/lib/postgresql")
-            ? Directory.GetDirectories("/usr/lib/postgresql").OrderDescending().Select(static each => $"{each}/bin")
-            : [])
-        .Select(folder => Path.Combine(folder, program))
-        .FirstOrDefault(File.Exists);
 }

@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using Sched.Tests.Nodes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Page;
@@ -11,9 +12,7 @@ public sealed class Browser : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var path = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator)
-            .Select(static folder => Path.Combine(folder, "chromium")).FirstOrDefault(File.Exists);
-        if (path is not null)
+        if (InstalledPrograms.Find("chromium") is { } path)
         {
             _playwright = await Playwright.CreateAsync();
             _chromium = await _playwright.Chromium.LaunchAsync(
