@@ -43,11 +43,20 @@ internal sealed partial class CodeSchedules(
     private readonly ScheduleClient _schedules = client.Schedules;
     private readonly long _process = Random.Shared.NextInt64();
     private readonly HashSet<string> _named = new(StringComparer.Ordinal);
+    private readonly TaskCompletionSource _limited = new();
 
     // A developer takes changes back, and wants the present program to decide at once.
     private readonly string _build = application.IsDevelopment() ? Guid.NewGuid().ToString("N") : BuildOf(catalog);
 
+    /// <summary>
+    /// Ends when the queues have the limits that the program declares, or when it is not up to this build to set them.
+    /// </summary>
+    public Task QueuesAreLimited => LimitedQueues.Any() ? _limited.Task : Task.CompletedTask;
+
     private string Set => settings.Name ?? application.ApplicationName;
+
+    private IEnumerable<KeyValuePair<string, CodeQueue>> LimitedQueues =>
+        settings.Queues.Where(static queue => queue.Value.AtOnce is not null);
 
     /// <summary>
     /// Says as long as the application runs that this build does, and puts the schedules whenever the build decides.
@@ -69,6 +78,7 @@ internal sealed partial class CodeSchedules(
                 if (!decided)
                 {
                     quiet = 0;
+                    _limited.TrySetResult();
                 }
                 else if (quiet < QuietLooks)
                 {
@@ -77,6 +87,12 @@ internal sealed partial class CodeSchedules(
 
                 await Task.Delay(quiet < QuietLooks - 1 ? PauseAfterChange : ClaimInterval, time, stop);
             }
+        }
+        catch (SchedException error) when (!error.IsTransient)
+        {
+            // The token may lack this right, and still have the right to work. The log has the refusal.
+            _limited.TrySetResult();
+            throw;
         }
         finally
         {
@@ -119,6 +135,7 @@ internal sealed partial class CodeSchedules(
     private async Task<bool> PutAsync(PutSchedules put, CancellationToken stop)
     {
         await PutQueuesAsync(stop);
+        _limited.TrySetResult();
         using var scope = scopes.CreateScope();
         var declared = catalog.Entries.Where(static entry => entry.Times is not null)
             .Select(entry => Read(entry, scope.ServiceProvider))
@@ -199,7 +216,7 @@ internal sealed partial class CodeSchedules(
     /// </summary>
     private async Task PutQueuesAsync(CancellationToken stop)
     {
-        foreach (var (name, rules) in settings.Queues.Where(static queue => queue.Value.AtOnce is not null))
+        foreach (var (name, rules) in LimitedQueues)
         {
             try
             {

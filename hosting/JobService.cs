@@ -77,8 +77,15 @@ internal sealed partial class JobService(
     {
         await devNode.Found.WaitAsync(stop);
         await Task.WhenAll(
-            InsistAsync("The worker", run => Task.WhenAll(NewWorkers().Select(worker => worker.RunAsync(run))), stop),
+            InsistAsync("The worker", WorkAsync, stop),
             InsistAsync("Putting the schedules", put => schedules.KeepAsync(_options.TimeProvider, put), stop));
+    }
+
+    private async Task WorkAsync(CancellationToken stop)
+    {
+        // Otherwise all jobs that wait for the first worker of a queue would start at once.
+        await schedules.QueuesAreLimited.WaitAsync(stop);
+        await Task.WhenAll(NewWorkers().Select(worker => worker.RunAsync(stop)));
     }
 
     /// <summary>A queue with slots of its own has a worker of its own.</summary>

@@ -39,6 +39,14 @@ internal sealed class Jobs(
 
     private JobRequest JobFor(Type type, object? message, Func<JobRequest, JobRequest>? change = null)
     {
+        var job = NewJob(type, message);
+
+        // OnSubmit does not see the jobs that follow. Its headers there would win over those of their parent.
+        return JobChain.With(NewJob, () => settings.Change(message, change?.Invoke(job) ?? job, services));
+    }
+
+    private JobRequest NewJob(Type type, object? message)
+    {
         // A variable may have the type of a base class, whose job would lack the rest. [JsonPolymorphic] keeps it.
         if (message is not (null or LambdaExpression)
             && !(settings.Json.TryGetTypeInfo(type, out var info) && info.PolymorphismOptions is not null))
@@ -49,14 +57,11 @@ internal sealed class Jobs(
         var (kind, payload, headers) = message is LambdaExpression call
             ? settings.Calls.Write(call, settings.Json)
             : (JobKind.Of(type), Payloads.Write(type, message, settings.Json), null);
-        var job = kind.NewJob(settings.Queue) with
+        return kind.NewJob(settings.Queue) with
         {
             ContentType = Payloads.ContentType,
             Payload = payload,
             Headers = headers,
         };
-        return JobChain.With(
-            (next, value) => JobFor(next, value),
-            () => settings.Change(message, change?.Invoke(job) ?? job, services));
     }
 }

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -8,18 +6,15 @@ using Sched.Sdk;
 
 namespace Sched.Hosting;
 
-/// <summary>Messages as JSON, without reflection if the options know their types.</summary>
+/// <summary>
+/// Messages and the arguments of calls as JSON, without reflection if the options know their types. A value arrives
+/// whole, or there is an error.
+/// </summary>
 internal static class Payloads
 {
     public const string ContentType = "application/json";
 
     private const string Guarded = "A program that is trimmed or compiled ahead of time has no reflection by default.";
-
-    // Types whose messages can be read again.
-    private static readonly ConcurrentDictionary<(Type, JsonSerializerOptions), bool> Readable = [];
-
-    // The names of a type's properties.
-    private static readonly ConcurrentDictionary<JsonTypeInfo, FrozenSet<string>> Known = [];
 
     /// <summary>
     /// The options of ASP.NET Core, but strict: a message without a property that its type needs cannot be read, so a
@@ -47,32 +42,48 @@ internal static class Payloads
         return options;
     }
 
-    /// <summary>
-    /// Writes a message. The first one of each type is read again, so that no job waits with half of it.
-    /// </summary>
+    /// <summary>Call this when the application has added its types to the options.</summary>
+    public static void Complete(JsonSerializerOptions json)
+    {
+        json.TypeInfoResolver = JsonTypeInfoResolver.Combine([.. json.TypeInfoResolverChain])
+            .WithAddedModifier(RefuseDerivedObjects);
+
+        // Options that may still change describe each type anew in every call.
+        json.MakeReadOnly();
+    }
+
     /// <exception cref="NotSupportedException">The message would lose data.</exception>
     public static byte[] Write(Type type, object? message, JsonSerializerOptions json)
     {
         var info = json.GetTypeInfo(type);
-        var payload = JsonSerializer.SerializeToUtf8Bytes(message, info);
-        if (Readable.TryAdd((type, json), true))
+        try
         {
-            try
-            {
-                var again = JsonSerializer.SerializeToUtf8Bytes(JsonSerializer.Deserialize(payload, info), info);
-                _ = again.AsSpan().SequenceEqual(payload) ? true : throw new JsonException("It loses data.");
-            }
-            catch (Exception error) when (error is JsonException or NotSupportedException)
-            {
-                Readable.TryRemove((type, json), out _);
-                throw new NotSupportedException(
-                    $"{type.Name} cannot be a message, because JSON cannot read it again: {error.Message} Each "
-                    + "property needs a public setter, 'init', or a parameter of the constructor.",
-                    error);
-            }
+            return WriteValue(message, info);
         }
+        catch (Exception error) when (error is JsonException or NotSupportedException)
+        {
+            throw new NotSupportedException(
+                $"This {type.Name} cannot be a message, because JSON cannot hold it: {error.Message}", error);
+        }
+    }
 
-        return payload;
+    /// <summary>
+    /// Writes a value and reads it again. It does so for each value, because a loss may depend on the content: a list
+    /// without a setter loses nothing while it is empty.
+    /// </summary>
+    /// <exception cref="JsonException">The value would lose data.</exception>
+    public static byte[] WriteValue(object? value, JsonTypeInfo type)
+    {
+        var payload = JsonSerializer.SerializeToUtf8Bytes(value, type);
+        var again = JsonSerializer.SerializeToUtf8Bytes(JsonSerializer.Deserialize(payload, type), type);
+
+        // A dictionary may have its entries in another order.
+        return again.AsSpan().SequenceEqual(payload)
+            || JsonElement.DeepEquals(JsonElement.Parse(again), JsonElement.Parse(payload))
+            ? payload
+            : throw new JsonException(
+                "It is not the same when it is read again. Each property needs a public setter, 'init', or a parameter "
+                + "of the constructor. Mark a property that need not arrive with [JsonIgnore].");
     }
 
     /// <exception cref="UnreadableMessageException">This build cannot read the payload.</exception>
@@ -80,11 +91,9 @@ internal static class Payloads
     {
         try
         {
-            var type = TypeOf<T>(json);
-            var message = JsonSerializer.Deserialize(job.Payload.Span, type)
-                ?? throw new JsonException($"It is null instead of a {typeof(T).Name}.");
-            ThrowIfRenamed(job.Payload, type);
-            return message;
+            using var payload = JsonDocument.Parse(job.Payload);
+            return (T)(ReadValue(payload.RootElement, json.GetTypeInfo(typeof(T)))
+                ?? throw new JsonException($"It is null instead of a {typeof(T).Name}."));
         }
         catch (JsonException error)
         {
@@ -92,34 +101,28 @@ internal static class Payloads
         }
     }
 
-    /// <summary>
-    /// If this build does not know a property, and lacks another one in the payload, that is a new name, and the value
-    /// would be lost.
-    /// </summary>
-    private static void ThrowIfRenamed(ReadOnlyMemory<byte> payload, JsonTypeInfo type)
+    /// <exception cref="JsonException">This build cannot read the value, or would lose a part of it.</exception>
+    public static object? ReadValue(JsonElement sent, JsonTypeInfo type)
     {
-        if (type.Kind != JsonTypeInfoKind.Object
-            || type.Properties.Any(static property => property.IsExtensionData))
-        {
-            return;
-        }
-
-        using var document = JsonDocument.Parse(payload);
-        var known = Known.GetOrAdd(type, static type => type.Properties.Select(static property => property.Name)
-            .ToFrozenSet(StringComparer.OrdinalIgnoreCase));
-        var sent = document.RootElement.EnumerateObject().Select(static property => property.Name);
-        if (sent.FirstOrDefault(name => !known.Contains(name)) is { } unknown
-            && type.Properties.FirstOrDefault(
-                property => (property.Set is not null || property.AssociatedParameter is not null)
-                    && !sent.Contains(property.Name, StringComparer.OrdinalIgnoreCase)) is { } missing)
-        {
-            throw new JsonException(
-                $"It has '{unknown}', which this build does not know, and lacks '{missing.Name}'. If that is its new "
-                + $"name, write [JsonPropertyName(\"{unknown}\")] beside it. Otherwise keep '{unknown}' until no job "
-                + "waits.");
-        }
+        var value = sent.Deserialize(type);
+        Renames.Check(sent, type);
+        return value;
     }
 
-    private static JsonTypeInfo<T> TypeOf<T>(JsonSerializerOptions json) =>
-        (JsonTypeInfo<T>)json.GetTypeInfo(typeof(T));
+    // JSON would write only the properties of the declared type, and reading it again would not show the loss.
+    private static void RefuseDerivedObjects(JsonTypeInfo type)
+    {
+        if (type is { Kind: JsonTypeInfoKind.Object, Type.IsSealed: false, PolymorphismOptions: null })
+        {
+            type.OnSerializing += value =>
+            {
+                if (value.GetType() != type.Type)
+                {
+                    throw new JsonException(
+                        $"Its {value.GetType().Name} would arrive as a {type.Type.Name}. Write "
+                        + $"[JsonDerivedType(typeof({value.GetType().Name}), \"NAME\")] beside {type.Type.Name}.");
+                }
+            };
+        }
+    }
 }

@@ -64,9 +64,7 @@ public static class SchedHosting
         var settings = new SchedSettings();
         SettingsReader.Read(configuration, settings);
         configure?.Invoke(settings);
-
-        // Options that may still change describe each type anew in every call.
-        settings.Json.MakeReadOnly();
+        Payloads.Complete(settings.Json);
         return settings;
     }
 
@@ -97,6 +95,13 @@ public static class SchedHosting
             // If one node hangs, there is time left to ask another.
             AttemptTimeout = settings.Timeout / 3,
         };
-        return new SchedClient(settings.Client?.Invoke(options) ?? options);
+        options = settings.Client?.Invoke(options) ?? options;
+
+        // Only the cluster knows the namespace of a token, and the outbox must work while the cluster is away.
+        return settings.Outbox is null || options.Namespace.Length > 0 || (options.Token ?? options.TokenFile) is null
+            ? new SchedClient(options)
+            : throw new InvalidOperationException(
+                "A program with an outbox and a token must name its namespace, so that each job in the table says "
+                + "where it belongs. Set Sched:Namespace to the namespace of the token, such as \"default\".");
     }
 }

@@ -90,7 +90,7 @@ public sealed class SchedSettings
     /// Returns a connection to the database whose transactions get jobs, in PostgreSQL, SQL Server, MySQL, MariaDB or
     /// SQLite: <c>_ => new NpgsqlConnection("...")</c>, or with EF Core
     /// <c>services => services.GetRequiredService&lt;ShopContext>().Database.GetDbConnection()</c>. Add further
-    /// databases with <c>+=</c>. Default: null, no database.
+    /// databases with <c>+=</c>. With a token, <see cref="Namespace"/> must be set, too. Default: null, no database.
     /// </summary>
     public Func<IServiceProvider, DbConnection>? Outbox { get; set; }
 

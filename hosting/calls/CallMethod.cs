@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Linq.Expressions;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -16,6 +17,8 @@ namespace Sched.Hosting;
 internal sealed class CallMethod(
     [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.All)] Type service, MethodInfo method)
 {
+    private const string AsyncVoid = "it is 'async void', so its job would succeed before it has ended; return a Task";
+
     private readonly ParameterInfo[] _parameters = method.GetParameters();
 
     public JobKind Kind { get; } = JobKind.Of(method, $"{service.Name}.{method.Name}");
@@ -27,8 +30,10 @@ internal sealed class CallMethod(
         method.IsGenericMethod ? "it is generic"
         : _parameters.FirstOrDefault(static each => each.ParameterType.IsByRef || each.ParameterType == typeof(object))
             is { } bad ? $"JSON does not tell which type '{bad.Name}' has"
-        : method.ReturnType.IsGenericType && method.ReturnType.GetGenericTypeDefinition() == typeof(ValueTask<>)
-            ? "it returns a ValueTask with a result; return a Task"
+        : Returns(typeof(ValueTask<>)) ? "it returns a ValueTask with a result; return a Task"
+        : Returns(typeof(IAsyncEnumerable<>)) || Returns(typeof(IEnumerable<>))
+            ? "it returns a sequence, which may do its work only when it is read; return a Task or a list"
+        : IsAsyncVoid(method) ? AsyncVoid
         : null;
 
     public bool Is(MethodInfo other) =>
@@ -49,9 +54,8 @@ internal sealed class CallMethod(
             var value = ValueOf(argument);
             try
             {
-                var type = json.GetTypeInfo(parameter.ParameterType);
-                payload[parameter.Name!] = JsonSerializer.SerializeToNode(value, type);
-                payload[parameter.Name!].Deserialize(type);
+                payload[parameter.Name!] = JsonNode.Parse(
+                    Payloads.WriteValue(value, json.GetTypeInfo(parameter.ParameterType)));
             }
             catch (Exception error) when (error is NotSupportedException or JsonException or InvalidOperationException)
             {
@@ -80,6 +84,11 @@ internal sealed class CallMethod(
         }
 
         var target = ActivatorUtilities.GetServiceOrCreateInstance(services, service);
+        if (method.ReturnType == typeof(void) && IsAsyncVoid(ImplementationIn(target.GetType())))
+        {
+            throw new JobFailedException($"A job cannot call {Kind.Type}, because {AsyncVoid}.");
+        }
+
         var result = method.Invoke(target, BindingFlags.DoNotWrapExceptions, null, arguments, null);
         await (result switch
         {
@@ -92,14 +101,49 @@ internal sealed class CallMethod(
     private object?[] Read(JsonSerializerOptions json, JobContext job, CancellationToken stop)
     {
         using var payload = JsonDocument.Parse(job.Payload);
+        ThrowIfRenamed(payload.RootElement);
         return [.. _parameters.Select(parameter =>
             parameter.ParameterType == typeof(CancellationToken) ? stop
             : parameter.ParameterType == typeof(JobContext) ? job
             : payload.RootElement.TryGetProperty(parameter.Name!, out var value)
-                ? value.Deserialize(json.GetTypeInfo(parameter.ParameterType))
+                ? Payloads.ReadValue(value, json.GetTypeInfo(parameter.ParameterType))
             : parameter.HasDefaultValue ? parameter.DefaultValue
             : throw new JsonException($"The payload has no '{parameter.Name}', which {Kind.Type} needs."))];
     }
+
+    // The same rule as for properties, in Renames.
+    private void ThrowIfRenamed(JsonElement payload)
+    {
+        string[] sent = payload.ValueKind == JsonValueKind.Object
+            ? [.. payload.EnumerateObject().Select(static argument => argument.Name)]
+            : throw new JsonException("The payload is no object with arguments.");
+        var known = _parameters.Where(static each => !IsGivenAtRun(each)).Select(static each => each.Name!).ToArray();
+        if (sent.Except(known).FirstOrDefault() is { } unknown && known.Except(sent).FirstOrDefault() is { } missing)
+        {
+            throw new JsonException(
+                $"It has '{unknown}', which {Kind.Type} does not know, and lacks '{missing}'. Keep the parameter "
+                + $"'{unknown}' until no job waits.");
+        }
+    }
+
+    private bool Returns(Type generic) =>
+        method.ReturnType.IsGenericType && method.ReturnType.GetGenericTypeDefinition() == generic;
+
+    // An interface does not show whether a method is 'async'.
+    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The service keeps all its members.")]
+    private MethodInfo ImplementationIn(Type target)
+    {
+        if (!method.DeclaringType!.IsInterface || !RuntimeFeature.IsDynamicCodeSupported)
+        {
+            return method;
+        }
+
+        var map = target.GetInterfaceMap(method.DeclaringType);
+        return map.TargetMethods[Array.IndexOf(map.InterfaceMethods, method)];
+    }
+
+    private static bool IsAsyncVoid(MethodInfo method) =>
+        method.ReturnType == typeof(void) && method.IsDefined(typeof(AsyncStateMachineAttribute));
 
     private static bool IsGivenAtRun(ParameterInfo parameter) =>
         parameter.ParameterType == typeof(CancellationToken) || parameter.ParameterType == typeof(JobContext);

@@ -13,7 +13,7 @@ internal sealed class Outbox(
 {
     public IReadOnlyList<OutboxDatabase> Databases { get; } =
         [.. (settings.Outbox?.GetInvocationList() ?? []).Select(
-            connect => new OutboxDatabase((Func<IServiceProvider, DbConnection>)connect, scopes))];
+            connect => new OutboxDatabase((Func<IServiceProvider, DbConnection>)connect, scopes, NamespaceOf(client)))];
 
     /// <summary>Adds a job to the transaction. If the table is missing, it is created.</summary>
     public async Task<string> AddAsync(DbTransaction transaction, JobRequest request, CancellationToken stop)
@@ -22,7 +22,7 @@ internal sealed class Outbox(
         var connection = transaction.Connection ?? throw new InvalidOperationException(
             "The transaction has ended. Enqueue the job before the commit.");
         var job = await client.PrepareAsync(CountFromNow(request));
-        var table = new OutboxTable(connection, transaction);
+        var table = new OutboxTable(connection, transaction, NamespaceOf(client));
 
         // Each job looks for the table again. Since the last one, a rollback may have removed the table, or the
         // connection may have changed its schema. Even the transaction's object proves nothing: Npgsql uses it again.
@@ -35,7 +35,7 @@ internal sealed class Outbox(
                 : database.CreateAsync(stop));
         }
 
-        await table.AddAsync(client.Namespace, job.Id, job.Bytes.ToArray(), stop);
+        await table.AddAsync(job.Id, job.Bytes.ToArray(), stop);
         database.Signal();
         return job.Id;
     }
@@ -61,7 +61,10 @@ internal sealed class Outbox(
         }
     }
 
-    private async Task<OutboxDatabase> FindAsync(DbConnection connection, string place, CancellationToken stop)
+    // A program with a token names its namespace: SchedHosting checks that.
+    private static string NamespaceOf(SchedClient client) => client.Namespace.Length > 0 ? client.Namespace : "default";
+
+    private async Task<OutboxDatabase> FindAsync(DbConnection connection, OutboxPlace place, CancellationToken stop)
     {
         if (Databases.FirstOrDefault(each => each.Knows(place)) is { } known)
         {
@@ -77,9 +80,9 @@ internal sealed class Outbox(
         }
 
         throw new InvalidOperationException(
-            $"Nothing would submit this job, because sched.Outbox does not know its database ({place}). Tell AddSched "
-            + $"how to connect: sched.Outbox += _ => new {OutboxSql.Driver(connection)}Connection(\"...\"). Name the "
-            + "server as the transaction's connection does.");
+            $"Nothing would submit this job, because sched.Outbox does not know its database ({place.Server} "
+            + $"{place.Schema}). Tell AddSched how to connect: sched.Outbox += _ => new {OutboxSql.Driver(connection)}"
+            + "Connection(\"...\"). Name the server as the transaction's connection does.");
     }
 
     // Other jobs take the cluster's time when they are submitted, so a wrong clock here cannot delay them.

@@ -1,27 +1,27 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
+using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Sched.Hosting;
 
 /// <summary>A database whose transactions get jobs. Each has a relay of its own.</summary>
-internal sealed class OutboxDatabase(Func<IServiceProvider, DbConnection> connect, IServiceScopeFactory scopes)
-    : IDisposable
+internal sealed class OutboxDatabase(
+    Func<IServiceProvider, DbConnection> connect, IServiceScopeFactory scopes, string space) : IDisposable
 {
     private readonly SemaphoreSlim _added = new(0);
 
-    // All places that connections have led to. After a failover it is another server.
-    private readonly ConcurrentDictionary<string, bool> _places = new(StringComparer.Ordinal);
+    // The latest place on each server that a connection has led to. After a failover it is another server.
+    private readonly ConcurrentDictionary<string, OutboxPlace> _places = new(StringComparer.Ordinal);
     private int _isSignalled;
 
-    /// <summary>Returns whether a connection has led to this place before.</summary>
-    public bool Knows(string place) => _places.ContainsKey(place);
+    /// <summary>Returns whether the last connection to the server of this place has led there.</summary>
+    public bool Knows(OutboxPlace place) => _places.GetValueOrDefault(place.Server) == place;
 
     /// <summary>Connects, and returns whether the relay would find a table that is at this place.</summary>
-    public async Task<bool> LeadsToAsync(string place, CancellationToken stop)
+    public async Task<bool> LeadsToAsync(OutboxPlace place, CancellationToken stop)
     {
-        var found = await ConnectAsync(static (table, end) => table.FindAsync(end), isLocking: false, stop);
-        _places[found.Place] = true;
+        await ConnectAsync(ExistsAsync, isLocking: false, stop);
         return Knows(place);
     }
 
@@ -37,7 +37,7 @@ internal sealed class OutboxDatabase(Func<IServiceProvider, DbConnection> connec
 
     /// <summary>Works with the table in a transaction. Returns the default if there is no table.</summary>
     public Task<T?> UseAsync<T>(Func<OutboxTable, Task<T>> work, CancellationToken stop) => ConnectAsync(
-        async (table, end) => (await table.FindAsync(end)).Exists ? await work(table) : default,
+        async (table, end) => await ExistsAsync(table, end) ? await work(table) : default,
         isLocking: true,
         stop);
 
@@ -71,9 +71,30 @@ internal sealed class OutboxDatabase(Func<IServiceProvider, DbConnection> connec
 
     public void Dispose() => _added.Dispose();
 
-    private async Task<T> ConnectAsync<T>(
+    private async Task<bool> ExistsAsync(OutboxTable table, CancellationToken stop)
+    {
+        var (place, exists) = await table.FindAsync(stop);
+        _places[place.Server] = place;
+        return exists;
+    }
+
+    // The application may choose a database by the tenant of the present web request. The relay has no request, so no
+    // connection that stands for the relay's may see the caller's context.
+    private Task<T> ConnectAsync<T>(
         Func<OutboxTable, CancellationToken, Task<T>> work, bool isLocking, CancellationToken stop)
     {
+        using var alone = ExecutionContext.SuppressFlow();
+        return Task.Factory.StartNew(
+            () => WorkAsync(work, isLocking, stop), stop, TaskCreationOptions.None, TaskScheduler.Current).Unwrap();
+    }
+
+    private async Task<T> WorkAsync<T>(
+        Func<OutboxTable, CancellationToken, Task<T>> work, bool isLocking, CancellationToken stop)
+    {
+        // The parent of all activities in here. Because it is not recorded, traces do not fill up with polls.
+        using var unrecorded = new Activity("outbox");
+        unrecorded.Start();
+
         // The connection may belong to a service of the scope, such as a DbContext. So it is closed here, not disposed.
         await using var scope = scopes.CreateAsyncScope();
         var connection = connect(scope.ServiceProvider);
@@ -83,7 +104,7 @@ internal sealed class OutboxDatabase(Func<IServiceProvider, DbConnection> connec
             await using var transaction = isLocking && OutboxSql.For(connection).LocksRows
                 ? await connection.BeginTransactionAsync(stop)
                 : null;
-            var result = await work(new OutboxTable(connection, transaction), stop);
+            var result = await work(new OutboxTable(connection, transaction, space), stop);
             await (transaction?.CommitAsync(stop) ?? Task.CompletedTask);
             return result;
         }

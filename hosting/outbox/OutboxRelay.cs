@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Sched.Sdk;
 
@@ -18,7 +17,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     // Only jobs of a process that has ended wait for so long.
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
 
-    private bool _hasRetried;
+    private bool _hasBegun;
     private bool _isFailing;
 
     /// <summary>
@@ -28,17 +27,13 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     /// <exception cref="SchedException">Jobs have to wait, because the cluster takes none at the moment.</exception>
     public async Task<int> RelayAsync(CancellationToken stop)
     {
-        // The parent of all activities in here. Because it is not recorded, traces do not fill up with polls.
-        using var unrecorded = new Activity("outbox");
-        unrecorded.Start();
         SchedException? delay = null;
         var count = await database.UseAsync(
             async table =>
             {
-                // Mostly the cause was removed while the application was restarted.
-                if (!_hasRetried && (await table.CountRefusedAsync(stop)).Count > 0)
+                if (!_hasBegun)
                 {
-                    await table.RetryAsync(stop);
+                    await BeginAsync(table, stop);
                 }
 
                 var rows = await table.ReadAsync(stop);
@@ -50,7 +45,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
                 return rows.Count;
             },
             stop);
-        _hasRetried = true;
+        _hasBegun = true;
         return delay is null ? count : throw delay;
     }
 
@@ -77,6 +72,21 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         // All requests and handlers have ended. The next start may be tomorrow, so their jobs are submitted now.
         while (await TryRelayAsync() > 0)
         {
+        }
+    }
+
+    private async Task BeginAsync(OutboxTable table, CancellationToken stop)
+    {
+        // Mostly the cause was removed while the application was restarted.
+        if ((await table.CountRefusedAsync(stop)).Count > 0)
+        {
+            await table.RetryAsync(stop);
+        }
+
+        // They may be this application's own, if its namespace was changed.
+        if (await table.CountForeignAsync(stop) is { Count: > 0 } foreign)
+        {
+            Log.Foreign(log, foreign.Count, foreign.Namespace);
         }
     }
 
@@ -161,5 +171,10 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
         [LoggerMessage(3, LogLevel.Information, "The jobs of the outbox are submitted again.")]
         public static partial void Continues(ILogger logger);
+
+        [LoggerMessage(4, LogLevel.Warning,
+            "The table sched_outbox has jobs of other namespaces, such as '{Namespace}' ({Count} in all). Only a "
+            + "program with that Sched:Namespace submits them.")]
+        public static partial void Foreign(ILogger logger, long count, string @namespace);
     }
 }

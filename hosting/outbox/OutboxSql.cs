@@ -14,10 +14,18 @@ internal sealed record OutboxSql
 
     public const string Refuse = "UPDATE sched_outbox SET refused = @why WHERE position = @position AND id = @id";
 
-    public const string RetryRefused = "UPDATE sched_outbox SET refused = NULL WHERE refused IS NOT NULL";
+    public const string RetryRefused =
+        "UPDATE sched_outbox SET refused = NULL WHERE namespace = @namespace AND refused IS NOT NULL";
 
-    public const string CountRefused =
-        "SELECT COUNT(*), COALESCE(MIN(refused), '') FROM sched_outbox WHERE refused IS NOT NULL";
+    public const string CountRefused = """
+        SELECT COUNT(*), COALESCE(MIN(refused), '') FROM sched_outbox
+        WHERE namespace = @namespace AND refused IS NOT NULL
+        """;
+
+    public const string CountForeign =
+        "SELECT COUNT(*), COALESCE(MIN(namespace), '') FROM sched_outbox WHERE namespace <> @namespace";
+
+    private const string Waiting = "WHERE namespace = @namespace AND refused IS NULL ORDER BY position";
 
     /// <summary>Creates the table. People can run this text by hand; docs/outbox.md shows it.</summary>
     public required string Table { get; init; }
@@ -39,7 +47,7 @@ internal sealed record OutboxSql
     /// <summary>Asks for <see cref="Place"/> and <see cref="Exists"/> in one round trip.</summary>
     public string Find => $"SELECT ({Place}), ({Exists})";
 
-    /// <summary>Reads the oldest rows that were not refused.</summary>
+    /// <summary>Reads the oldest rows of a namespace that were not refused.</summary>
     public required string Read { get; init; }
 
     /// <summary>
@@ -69,8 +77,8 @@ internal sealed record OutboxSql
             """,
         Read = $"""
             SET LOCAL idle_in_transaction_session_timeout = '30s';
-            SELECT position, namespace, id, job FROM sched_outbox WHERE refused IS NULL
-            ORDER BY position LIMIT {RowsPerReadMax} FOR UPDATE SKIP LOCKED
+            SELECT position, namespace, id, job FROM sched_outbox
+            {Waiting} LIMIT {RowsPerReadMax} FOR UPDATE SKIP LOCKED
             """,
         LocksRows = true,
     };
@@ -91,12 +99,13 @@ internal sealed record OutboxSql
         Place = "SELECT DB_NAME() + '.' + COALESCE(OBJECT_SCHEMA_NAME(OBJECT_ID('sched_outbox')), SCHEMA_NAME())",
         Read = $"""
             SELECT TOP ({RowsPerReadMax}) position, namespace, id, job
-            FROM sched_outbox WITH (UPDLOCK, ROWLOCK, READPAST) WHERE refused IS NULL ORDER BY position
+            FROM sched_outbox WITH (UPDLOCK, ROWLOCK, READPAST) {Waiting}
             """,
         LocksRows = true,
     };
 
-    // Without locks a machine that loses its power holds up nothing. MySQL would notice it after hours.
+    // Without locks a machine that loses its power holds up nothing. MySQL would notice it after hours. A pooled
+    // connection may still have the isolation level of its last user, and then see jobs that are not committed.
     public static OutboxSql MySql { get; } = new()
     {
         Table = """
@@ -105,7 +114,7 @@ internal sealed record OutboxSql
                 namespace TEXT NOT NULL,
                 id TEXT NOT NULL,
                 job MEDIUMBLOB NOT NULL,
-                refused TEXT) CHARACTER SET utf8mb4;
+                refused TEXT) ENGINE InnoDB CHARACTER SET utf8mb4;
             """,
         CreatesInTransaction = false,
         Exists = """
@@ -113,7 +122,7 @@ internal sealed record OutboxSql
             WHERE table_schema = DATABASE() AND table_name = 'sched_outbox'
             """,
         Place = "SELECT DATABASE()",
-        Read = ReadWithoutLocks,
+        Read = $"SET TRANSACTION ISOLATION LEVEL READ COMMITTED; {ReadWithoutLocks}",
     };
 
     // Without AUTOINCREMENT a new row could get the number of a deleted one. A relay that is late would then delete a
@@ -133,10 +142,8 @@ internal sealed record OutboxSql
         Read = ReadWithoutLocks,
     };
 
-    private static string ReadWithoutLocks => $"""
-        SELECT position, namespace, id, job FROM sched_outbox WHERE refused IS NULL
-        ORDER BY position LIMIT {RowsPerReadMax}
-        """;
+    private static string ReadWithoutLocks =>
+        $"SELECT position, namespace, id, job FROM sched_outbox {Waiting} LIMIT {RowsPerReadMax}";
 
     /// <summary>Deletes rows. The id of the row at position 7 is the parameter <c>@id7</c>.</summary>
     public static string Remove(long[] positions) =>
@@ -158,6 +165,18 @@ internal sealed record OutboxSql
             + "SQL Server (Microsoft.Data.SqlClient), MySQL and MariaDB (MySqlConnector), and SQLite "
             + "(Microsoft.Data.Sqlite)."),
     };
+
+    /// <summary>Names the server as the connection does. Only the drivers of MySQL leave out its port.</summary>
+    public static string ServerOf(DbConnection connection)
+    {
+        if (Driver(connection) != "MySql")
+        {
+            return connection.DataSource;
+        }
+
+        var settings = new DbConnectionStringBuilder { ConnectionString = connection.ConnectionString };
+        return $"{connection.DataSource}:{(settings.TryGetValue("Port", out var port) ? port : "3306")}";
+    }
 
     /// <summary>The name with which the types of the connection's driver begin, such as <c>Npgsql</c>.</summary>
     public static string Driver(DbConnection connection)

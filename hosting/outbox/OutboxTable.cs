@@ -14,38 +14,39 @@ namespace Sched.Hosting;
 /// <param name="Job">The job, as <see cref="Sdk.SchedClient.PrepareAsync"/> has written it.</param>
 internal sealed record OutboxRow(long Position, string Namespace, string Id, byte[] Job);
 
+/// <summary>Where a connection looks for the table.</summary>
+/// <param name="Server">The server, with the name that the connection uses.</param>
+/// <param name="Schema">The database and the schema.</param>
+internal sealed record OutboxPlace(string Server, string Schema);
+
 /// <summary>
-/// The table <c>sched_outbox</c>: jobs that the application has committed, and that were not submitted yet.
+/// The table <c>sched_outbox</c>: jobs that the application has committed, and that were not submitted yet. A
+/// program works with the rows of its own namespace, because its token may have no rights in others.
 /// </summary>
-internal sealed class OutboxTable(DbConnection connection, DbTransaction? transaction)
+internal sealed class OutboxTable(DbConnection connection, DbTransaction? transaction, string space)
 {
     private readonly OutboxSql _sql = OutboxSql.For(connection);
 
-    /// <summary>
-    /// Names the server, the database and the schema in which the connection looks for the table, and says whether the
-    /// table is there. The server has the name that the connection uses.
-    /// </summary>
-    public async Task<(string Place, bool Exists)> FindAsync(CancellationToken stop)
+    private (string, object) Namespace => ("@namespace", space);
+
+    /// <summary>Says where the connection looks for the table, and whether the table is there.</summary>
+    public async Task<(OutboxPlace Place, bool Exists)> FindAsync(CancellationToken stop)
     {
         await using var command = NewCommand(_sql.Find);
         await using var reader = await command.ExecuteReaderAsync(stop);
         await reader.ReadAsync(stop);
-        return ($"{connection.DataSource} {reader.GetValue(0)}", CountIn(reader, 1) > 0);
+        return (new OutboxPlace(OutboxSql.ServerOf(connection), $"{reader.GetValue(0)}"), CountIn(reader, 1) > 0);
     }
 
     public Task CreateAsync(CancellationToken stop) => RunAsync(_sql.BeforeTable + _sql.Table, stop);
 
-    public Task AddAsync(string namespaceName, string id, byte[] job, CancellationToken stop) => RunAsync(
-        OutboxSql.Add,
-        stop,
-        ("@namespace", namespaceName),
-        ("@id", id),
-        ("@job", job));
+    public Task AddAsync(string id, byte[] job, CancellationToken stop) =>
+        RunAsync(OutboxSql.Add, stop, Namespace, ("@id", id), ("@job", job));
 
     /// <summary>Reads the oldest rows that were not refused, and locks them if the database can do that.</summary>
     public async Task<List<OutboxRow>> ReadAsync(CancellationToken stop)
     {
-        await using var command = NewCommand(_sql.Read);
+        await using var command = NewCommand(_sql.Read, Namespace);
         await using var reader = await command.ExecuteReaderAsync(stop);
         var rows = new List<OutboxRow>();
         while (await reader.ReadAsync(stop))
@@ -70,13 +71,19 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         ("@id", row.Id));
 
     /// <summary>Makes refused rows wait again.</summary>
-    public Task RetryAsync(CancellationToken stop) =>
-        RunAsync(OutboxSql.RetryRefused, stop);
+    public Task RetryAsync(CancellationToken stop) => RunAsync(OutboxSql.RetryRefused, stop, Namespace);
 
     /// <summary>Returns the number of refused rows, and the reason of one of them.</summary>
-    public async Task<(long Count, string Why)> CountRefusedAsync(CancellationToken stop)
+    public Task<(long Count, string Why)> CountRefusedAsync(CancellationToken stop) =>
+        CountAsync(OutboxSql.CountRefused, stop);
+
+    /// <summary>Returns the number of rows of other namespaces, and one of these namespaces.</summary>
+    public Task<(long Count, string Namespace)> CountForeignAsync(CancellationToken stop) =>
+        CountAsync(OutboxSql.CountForeign, stop);
+
+    private async Task<(long, string)> CountAsync(string sql, CancellationToken stop)
     {
-        await using var command = NewCommand(OutboxSql.CountRefused);
+        await using var command = NewCommand(sql, Namespace);
         await using var reader = await command.ExecuteReaderAsync(stop);
         await reader.ReadAsync(stop);
         return (CountIn(reader, 0), reader.GetString(1));
@@ -88,7 +95,16 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
 
     private async Task RunAsync(string sql, CancellationToken stop, params (string Name, object Value)[] parameters)
     {
-        await using var command = NewCommand(sql);
+        await using var command = NewCommand(sql, parameters);
+        await command.ExecuteNonQueryAsync(stop);
+    }
+
+    [SuppressMessage("Security", "CA2100", Justification = "The texts are those of OutboxSql.")]
+    private DbCommand NewCommand(string sql, params (string Name, object Value)[] parameters)
+    {
+        var command = connection.CreateCommand();
+        command.Transaction = transaction;
+        command.CommandText = sql;
         foreach (var (name, value) in parameters)
         {
             var parameter = command.CreateParameter();
@@ -97,15 +113,6 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
             command.Parameters.Add(parameter);
         }
 
-        await command.ExecuteNonQueryAsync(stop);
-    }
-
-    [SuppressMessage("Security", "CA2100", Justification = "The texts are those of OutboxSql.")]
-    private DbCommand NewCommand(string sql)
-    {
-        var command = connection.CreateCommand();
-        command.Transaction = transaction;
-        command.CommandText = sql;
         return command;
     }
 }

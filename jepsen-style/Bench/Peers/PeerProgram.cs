@@ -25,7 +25,10 @@ internal sealed partial class PeerProgram
     /// <summary>Returns the version that a program prints, such as 15.18.</summary>
     public static async Task<string> VersionOfAsync(string program, CancellationToken cancellation)
     {
-        var start = new ProcessStartInfo(InstalledPrograms.Find(program)!, ["--version"]) { RedirectStandardOutput = true };
+        var start = new ProcessStartInfo(InstalledPrograms.Find(program)!, ["--version"])
+        {
+            RedirectStandardOutput = true,
+        };
         using var process = Process.Start(start)!;
         var text = await process.StandardOutput.ReadToEndAsync(cancellation);
         await process.WaitForExitAsync(cancellation);

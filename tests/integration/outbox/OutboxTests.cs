@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data;
 using System.Data.Common;
 using System.Diagnostics;
 using System.Diagnostics.Metrics;
@@ -152,6 +153,17 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_job_is_refused_if_only_the_tenant_of_the_request_leads_to_its_database()
+    {
+        var tenant = new AsyncLocal<string>();
+        using var host = NewHost(connect: () => Connect(tenant.Value ?? Database));
+        tenant.Value = await CreateDatabaseAsync();
+
+        await Assert.ThrowsAsync<InvalidOperationException>(
+            () => PlaceAsync(host, [1], connection: Connect(tenant.Value)));
+    }
+
+    [Fact]
     public async Task A_profiler_around_the_connection_is_no_obstacle()
     {
         using var host = await StartAsync();
@@ -169,7 +181,7 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
     /// <summary>Checks how many jobs the relays have sent together.</summary>
     protected abstract void CheckSent(long sent, int jobs);
 
-    protected IHost NewHost(string? endpoint = null, string? alsoIn = null)
+    protected IHost NewHost(string? endpoint = null, string? alsoIn = null, Func<DbConnection>? connect = null)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "shop" });
         builder.Configuration.AddInMemoryCollection(
@@ -183,11 +195,15 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
         builder.Services.AddSingleton(_shop);
         builder.AddSched(new JobCatalog().Add<Clerk, Paid>(), sched =>
         {
-            sched.Outbox = _ => Connect(Database);
+            sched.Outbox = _ => connect?.Invoke() ?? Connect(Database);
             sched.Outbox += alsoIn is null ? null : _ => Connect(alsoIn);
         });
         return builder.Build();
     }
+
+    /// <summary>Lets the relays look once, and returns how many jobs they saw.</summary>
+    protected static Task<int> RelayAsync(IHost host) =>
+        host.Services.GetServices<IHostedService>().OfType<OutboxRelays>().Single().RelayAsync(Cancelled);
 
     protected async Task CheckFirstTransactionsAsync()
     {
@@ -354,6 +370,18 @@ public sealed class PostgreSqlOutboxTests(OneNode node, PostgreSqlServer server)
         Assert.Contains(".tenant)", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_job_is_refused_when_the_relay_has_found_a_table_in_another_schema()
+    {
+        using var host = NewHost(connect: () => Connect($"{Database};Search Path=tenant,public"));
+        await PlaceAsync(host, [1]);
+        Assert.Equal(1, await RelayAsync(host));
+        await RunAsync("CREATE SCHEMA tenant CREATE TABLE sched_outbox (LIKE public.sched_outbox INCLUDING ALL)");
+        await RelayAsync(host);
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => PlaceAsync(host, [2]));
+    }
+
     protected override Task<string> CreateDatabaseAsync() => server.CreateDatabaseAsync();
 
     protected override DbConnection Connect(string database) => new NpgsqlConnection(database);
@@ -384,6 +412,37 @@ public sealed class MariaDbOutboxTests(OneNode node, MariaDbServer server)
         }
 
         Assert.Equal((0L, 0L), (await RunAsync("SELECT COUNT(*) FROM orders"), await CountAsync()));
+    }
+
+    [Fact]
+    public async Task Servers_that_differ_only_in_their_port_count_as_two()
+    {
+        using var host = NewHost();
+        await PlaceAsync(host, [1], connection: Connect($"{Database};Port=3306"));
+
+        await Assert.ThrowsAsync<InvalidOperationException>(
+            () => PlaceAsync(host, [2], connection: Connect($"{Database};Port=3307")));
+    }
+
+    [Fact]
+    public async Task A_job_that_is_not_committed_stays_hidden_from_a_connection_that_has_read_such_rows_before()
+    {
+        var pool = $"{Database};ConnectionReset=false;MaximumPoolSize=1";
+        await using (var report = Connect(pool))
+        {
+            await report.OpenAsync(Cancelled);
+            await using var reading = await report.BeginTransactionAsync(IsolationLevel.ReadUncommitted, Cancelled);
+        }
+
+        using var host = NewHost(connect: () => Connect(pool));
+        await using var connection = Connect(Database);
+        await connection.OpenAsync(Cancelled);
+        await using var transaction = await connection.BeginTransactionAsync(Cancelled);
+        await host.Services.GetRequiredService<IJobs>().EnqueueAsync(transaction, new Paid(1), stop: Cancelled);
+
+        Assert.Equal(0, await RelayAsync(host));
+        await transaction.CommitAsync(Cancelled);
+        Assert.Equal(1, await RelayAsync(host));
     }
 
     protected override Task<string> CreateDatabaseAsync() => server.CreateDatabaseAsync();

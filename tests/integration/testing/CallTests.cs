@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Sched.Hosting;
@@ -84,6 +85,44 @@ public sealed class CallTests
         var any = await Assert.ThrowsAsync<InvalidOperationException>(
             () => jobs.EnqueueAsync<IMailer>(mailer => mailer.Print("a"), stop: Cancelled));
         Assert.Contains("JSON does not tell which type 'value' has", any.Message, StringComparison.Ordinal);
+        var copies = new Letter { Copies = { "boss" } };
+        var half = await Assert.ThrowsAsync<NotSupportedException>(
+            () => jobs.EnqueueAsync<IMailer>(mailer => mailer.Post(copies, false), stop: Cancelled));
+        Assert.Contains("its argument 'letter': It is not the same", half.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"letter":{"to":"anna"},"dryRun":true}""")]
+    [InlineData("""{"letter":{"receiver":"anna"},"simulate":true}""")]
+    [InlineData("[]")]
+    public async Task A_job_waits_if_a_parameter_or_one_of_its_properties_was_renamed(string payload)
+    {
+        await using var sched = await StartAsync();
+        var client = sched.Services.GetRequiredService<SchedClient>();
+        foreach (var each in new[] { payload, """{"letter":{"to":"bert"}}""" })
+        {
+            await client.SubmitAsync(
+                new JobRequest { Type = "IMailer.Post", Payload = Encoding.UTF8.GetBytes(each) }, Cancelled);
+        }
+
+        await sched.RunDueAsync();
+        Assert.Equal(["posts to bert, False"], _notes.Take());
+    }
+
+    [Fact]
+    public async Task A_method_that_returns_before_its_work_is_done_is_not_called()
+    {
+        await using var sched = await StartAsync();
+        var jobs = JobsOf(sched);
+        var lazy = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => jobs.EnqueueAsync<IMailer>(mailer => mailer.SendAll(), stop: Cancelled));
+        Assert.Contains("it returns a sequence", lazy.Message, StringComparison.Ordinal);
+
+        var id = await jobs.EnqueueAsync<IMailer>(mailer => mailer.Forget(), stop: Cancelled);
+        await sched.RunDueAsync();
+        var job = await sched.Services.GetRequiredService<SchedClient>().GetAsync(id, Cancelled);
+        Assert.Equal(JobState.Dead, job.State);
+        Assert.Empty(_notes.Take());
     }
 
     [Fact]
@@ -110,6 +149,13 @@ public sealed class CallTests
 
     internal sealed record Bill(int Number, decimal Sum);
 
+    internal sealed class Letter
+    {
+        public string To { get; set; } = "";
+
+        public List<string> Copies { get; } = [];
+    }
+
     internal interface IMailer
     {
         Task SendAsync(string to, Bill bill, JobContext job, CancellationToken stop);
@@ -128,6 +174,12 @@ public sealed class CallTests
         void Attach(Stream file);
 
         void Print(object value);
+
+        void Post(Letter letter, bool simulate = false);
+
+        IAsyncEnumerable<int> SendAll();
+
+        void Forget();
     }
 
     private sealed class Mailer(Notes notes) : IMailer
@@ -153,6 +205,16 @@ public sealed class CallTests
         public void Attach(Stream file) => notes.Add($"{file}");
 
         public void Print(object value) => notes.Add($"{value}");
+
+        public void Post(Letter letter, bool simulate) => notes.Add($"posts to {letter.To}, {simulate}");
+
+        public IAsyncEnumerable<int> SendAll() => AsyncEnumerable.Empty<int>();
+
+        public async void Forget()
+        {
+            notes.Add("begun");
+            await Task.Yield();
+        }
 
         public void Hide() => notes.Add("hidden");
     }

@@ -1,4 +1,3 @@
-using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -141,28 +140,8 @@ public sealed class HostingTests
     }
 
     [Fact]
-    public void A_new_name_of_a_property_is_noticed_also_if_the_property_has_a_default_value()
+    public void A_message_in_a_variable_of_its_base_class_is_sent_whole()
     {
-        var json = Payloads.NewOptions();
-        Assert.Equal(7, Payloads.Read<Refund>(Job("{}"), json).Cents);
-        Assert.Equal(7, Payloads.Read<Refund>(Job("{\"reason\":1,\"cents\":7}"), json).Cents);
-        var error = Assert.Throws<UnreadableMessageException>(
-            () => Payloads.Read<Refund>(Job("{\"amount\":5}"), json));
-        Assert.Contains(
-            "has 'amount', which this build does not know, and lacks 'cents'", error.Message, StringComparison.Ordinal);
-
-        static JobContext Job(string payload) => JobContext.ForTest(payload: Encoding.UTF8.GetBytes(payload));
-    }
-
-    [Fact]
-    public void A_message_loses_no_data()
-    {
-        var json = Payloads.NewOptions();
-        Assert.Equal(
-            """{"to":{"item1":1,"item2":2},"kind":"Monday"}""",
-            Encoding.UTF8.GetString(Payloads.Write(typeof(Move), new Move((1, 2), DayOfWeek.Monday), json)));
-        Assert.Throws<NotSupportedException>(() => Payloads.Write(typeof(Sealed), Sealed.With(5), json));
-
         using var application = new FakeApplication(new JobCatalog());
         var jobs = application.Get<IJobs>();
         var job = Submitted(application, () => jobs.EnqueueAsync<Event>(new BigEvent(1, "data")));
@@ -204,7 +183,10 @@ public sealed class HostingTests
         var jobs = request.ServiceProvider.GetRequiredService<IJobs>();
         var job = Submitted(
             application, () => jobs.EnqueueAsync(new OrderPlaced(7), job => job.Then(new Greeting("a"))));
-        Assert.Equal(("acme", "acme"), (job.Headers["tenant"], job.OnSuccess.Headers["tenant"]));
+        Assert.Equal("acme", job.Headers["tenant"]);
+
+        // The cluster gives it the headers of its parent, unless it has its own.
+        Assert.Empty(job.OnSuccess.Headers);
 
         var entry = application.Get<JobCatalog>().Entries.Single();
         var run = JobContext.ForTest(headers: job.Headers.AsReadOnly());
@@ -239,6 +221,44 @@ public sealed class HostingTests
             [("default", false), ("letters", true)],
             hellos.Select(static hello => (
                 hello.Queues.Single(), hello.Worker.EndsWith("/letters", StringComparison.Ordinal))).Order());
+    }
+
+    [Fact]
+    public void The_worker_starts_when_its_queue_has_its_limit()
+    {
+        var book = new ScheduleBook();
+        using var application = new FakeApplication(
+            new JobCatalog().Add<Quitter>(), null, static sched => sched.Queues["default"] = new() { AtOnce = 1 });
+        application.Cluster.Serve = static _ => throw FakeCluster.Error(Grpc.Core.StatusCode.Unavailable, "");
+        application.Start();
+        application.Pass(TimeSpan.FromMinutes(1));
+        Assert.False(application.Cluster.HasStream);
+
+        var limit = 0;
+        application.Cluster.Serve = call =>
+        {
+            if (!call.Method.EndsWith("PutQueue", StringComparison.Ordinal))
+            {
+                return book.Serve(call);
+            }
+
+            limit = call.Request<PutQueueRequest>().Limits.InFlight;
+            return new PutQueueResponse();
+        };
+        application.PassUntil(() => application.Cluster.HasStream);
+        Assert.Equal(1, limit);
+    }
+
+    [Fact]
+    public void A_token_that_may_set_no_limit_still_works()
+    {
+        using var application = new FakeApplication(
+            new JobCatalog().Add<Quitter>(), null, static sched => sched.Queues["default"] = new() { AtOnce = 1 });
+        application.Cluster.Serve = static _ =>
+            throw FakeCluster.Error(Grpc.Core.StatusCode.PermissionDenied, SchedReasons.NotAllowed);
+        application.Start();
+
+        Assert.Equal(["default"], application.Cluster.NextStream().Welcome().Queues);
     }
 
     [Fact]
@@ -418,20 +438,6 @@ public sealed class HostingTests
     }
 
     private sealed record OrderPlaced(int Order);
-
-    private sealed class Refund
-    {
-        public int Cents { get; set; } = 7;
-    }
-
-    private sealed record Move((int X, int Y) To, DayOfWeek Kind);
-
-    private sealed class Sealed
-    {
-        public int Number { get; private set; }
-
-        public static Sealed With(int number) => new() { Number = number };
-    }
 
     private record Event(int Number);
 

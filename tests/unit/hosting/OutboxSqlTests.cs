@@ -12,6 +12,7 @@ public sealed class OutboxSqlTests
     [InlineData(OutboxSql.Refuse)]
     [InlineData(OutboxSql.RetryRefused)]
     [InlineData(OutboxSql.CountRefused)]
+    [InlineData(OutboxSql.CountForeign)]
     public void The_parser_of_SQL_Server_accepts_what_all_databases_get(string sql) => Assert.Empty(ErrorsIn(sql));
 
     [Fact]

@@ -140,7 +140,7 @@ public sealed class OutboxTests : IDisposable
         using var other = Start();
         shop.Cluster.Serve = call =>
         {
-            // The new row gets the number of the one that this relay has read.
+            // The new row gets the number of the row that this relay has read.
             Run("DROP TABLE sched_outbox");
             Place(other, 2);
             return isAccepted ? Accept(call) : AcceptEven(call);
@@ -218,7 +218,7 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Fact]
-    public void Each_job_goes_to_its_own_namespace()
+    public void Each_program_submits_the_jobs_of_its_own_namespace()
     {
         using var shop = Start();
         using var other = Start("other");
@@ -227,15 +227,27 @@ public sealed class OutboxTests : IDisposable
         Place(shop, 3);
 
         var found = new List<string>();
-        shop.Cluster.Serve = call =>
+        shop.Cluster.Serve = other.Cluster.Serve = call =>
         {
             var request = call.Request<SubmitJobsRequest>();
             found.AddRange(request.Jobs.Select(job => $"{request.Namespace} {job.Payload.ToStringUtf8()}"));
             return Accept(call);
         };
-        Assert.Equal(3, Relay(shop));
+        Assert.Equal((2, 0, 1), (Relay(shop), Relay(shop), Relay(other)));
+        Assert.Single(shop.Log.Lines, static line => line.Contains("such as 'other' (1 in", StringComparison.Ordinal));
         Assert.Equal(
             ["""default {"number":1}""", """default {"number":3}""", """other {"number":2}"""], found);
+    }
+
+    [Theory]
+    [InlineData("Token")]
+    [InlineData("TokenFile")]
+    public void A_program_with_a_token_does_not_start_without_its_namespace(string setting)
+    {
+        using var shop = new FakeApplication(
+            new JobCatalog(), null, sched => sched.Outbox = _ => new SqliteConnection(_database), (setting, "secret"));
+        var error = Assert.Throws<InvalidOperationException>(shop.Start);
+        Assert.Contains("Set Sched:Namespace", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]

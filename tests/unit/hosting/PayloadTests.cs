@@ -1,0 +1,95 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Sched.Hosting;
+using Sched.Sdk;
+using Xunit;
+
+namespace Sched.Tests.Hosting;
+
+/// <summary>A message arrives whole, or there is an error.</summary>
+public sealed class PayloadTests
+{
+    private readonly JsonSerializerOptions _json = Payloads.NewOptions();
+
+    public PayloadTests() => Payloads.Complete(_json);
+
+    [Fact]
+    public void Tuples_and_enums_are_written_by_name() => Assert.Equal(
+        """{"to":{"item1":1,"item2":2},"kind":"Monday"}""", Write(new Move((1, 2), DayOfWeek.Monday)));
+
+    [Fact]
+    public void Each_message_that_would_lose_data_is_refused()
+    {
+        Assert.Equal("""{"copies":[]}""", Write(new Mail()));
+        Assert.Throws<NotSupportedException>(() => Write(new Mail { Copies = { "boss" } }));
+    }
+
+    [Fact]
+    public void A_derived_object_is_refused_unless_its_base_class_names_it()
+    {
+        Assert.Equal("""{"refund":{"cents":7}}""", Write(new Complaint(new Refund())));
+        var error = Assert.Throws<NotSupportedException>(() => Write(new Complaint(new Voucher())));
+        Assert.Contains("[JsonDerivedType(typeof(Voucher)", error.Message, StringComparison.Ordinal);
+
+        var sent = Write(new Order { Payment = new Card { Number = 4 } });
+        Assert.Equal(4, Assert.IsType<Card>(Read<Order>(sent).Payment).Number);
+    }
+
+    [Theory]
+    [InlineData("{}")]
+    [InlineData("""{"reason":1,"cents":7}""")]
+    public void A_new_property_has_its_default_value_and_a_removed_one_is_ignored(string payload) =>
+        Assert.Equal(7, Read<Refund>(payload).Cents);
+
+    [Fact]
+    public void The_mark_of_a_derived_class_is_no_former_name() => Assert.Equal(
+        4, Assert.IsType<Card>(Read<Order>("""{"payment":{"$type":"card","number":4}}""").Payment).Number);
+
+    [Theory]
+    [InlineData("""{"amount":5}""")]
+    [InlineData("""{"refund":{"amount":5}}""")]
+    [InlineData("""{"lines":[{"cents":1},{"amount":5}]}""")]
+    [InlineData("""{"byShop":{"north":{"amount":5}}}""")]
+    [InlineData("""{"tip":{"amount":5}}""")]
+    [InlineData("""{"payment":{"$type":"card","number":4,"amount":5}}""")]
+    public void A_new_name_of_a_property_is_noticed_at_any_depth(string payload)
+    {
+        var error = Assert.Throws<UnreadableMessageException>(() => Read<Order>(payload));
+        Assert.Contains(
+            "has 'amount', which this build does not know, and lacks 'cents'", error.Message, StringComparison.Ordinal);
+    }
+
+    private string Write(object message) => Encoding.UTF8.GetString(Payloads.Write(message.GetType(), message, _json));
+
+    private T Read<T>(string payload) =>
+        Payloads.Read<T>(JobContext.ForTest(payload: Encoding.UTF8.GetBytes(payload)), _json);
+
+    private sealed record Move((int X, int Y) To, DayOfWeek Kind);
+
+    private sealed class Mail
+    {
+        public List<string> Copies { get; } = [];
+    }
+
+    private record Refund(int Cents = 7);
+
+    private sealed record Voucher(string Code = "XMAS") : Refund;
+
+    private sealed record Complaint(Refund Refund);
+
+    private record struct Tip(int Cents);
+
+    [JsonDerivedType(typeof(Card), "card")]
+    private record Payment(int Cents = 0);
+
+    private sealed record Card(int Number = 0) : Payment;
+
+    private sealed record Order(
+        int Cents = 0,
+        Refund? Refund = null,
+        List<Refund>? Lines = null,
+        Dictionary<string, Refund>? ByShop = null,
+        Tip? Tip = null,
+        Payment? Payment = null);
+}
