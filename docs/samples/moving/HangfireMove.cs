@@ -2,6 +2,7 @@ using System.Linq.Expressions;
 using System.Text.Json.Nodes;
 using Hangfire;
 using Hangfire.Common;
+using Hangfire.States;
 using Hangfire.Storage;
 using Sched.Hosting;
 using Sched.Sdk;
@@ -9,7 +10,12 @@ using Sched.Sdk;
 /// <summary>Moves the jobs that wait in Hangfire, and its recurring jobs. Its servers must not run meanwhile.</summary>
 internal sealed class HangfireMove(JobStorage storage, IJobs jobs, SchedClient client)
 {
+    private const string MovedAlong = "Moved to Sched with the job before it";
+
     private readonly BackgroundJobClient _old = new(storage);
+
+    /// <summary>The ids of jobs that stay in Hangfire, because no chain can stand for their continuations.</summary>
+    public HashSet<string> Left { get; } = [];
 
     /// <summary>Returns how many have moved. After an error, run it again: it continues.</summary>
     public async Task<int> RunAsync(CancellationToken stop = default)
@@ -24,11 +30,13 @@ internal sealed class HangfireMove(JobStorage storage, IJobs jobs, SchedClient c
         // A deleted job stays in its queue until a server finds it there.
         var waiting = ready.Concat(later)
             .Where(job => connection.GetStateData(job.Id)?.Name is "Enqueued" or "Scheduled").ToList();
+        Left.UnionWith(waiting.Select(job => job.Id).Where(id => !IsChain(connection, id)));
+        waiting.RemoveAll(job => Left.Contains(job.Id));
         foreach (var (id, due) in waiting)
         {
             // The cluster knows the id if this program has ended between these two calls.
             await client.SubmitAsync(JobOf(connection, id) with { Id = $"hangfire-{id}", Due = due }, stop);
-            Delete(connection, id);
+            Delete(connection, id, "Moved to Sched");
         }
 
         // 'Cron.Never' has no next time.
@@ -47,7 +55,7 @@ internal sealed class HangfireMove(JobStorage storage, IJobs jobs, SchedClient c
         var schedule = new ScheduleRequest
         {
             Name = job.Id,
-            Times = new ScheduleTimes { Cron = [job.Cron], Zone = job.TimeZoneId ?? "UTC" },
+            Times = new ScheduleTimes { Cron = [PatternOf(job.Cron)], Zone = job.TimeZoneId ?? "UTC" },
             Job = jobs.JobFor(CallOf(job.Job)),
             Etag = ScheduleRequest.NoEtag,
         };
@@ -60,33 +68,62 @@ internal sealed class HangfireMove(JobStorage storage, IJobs jobs, SchedClient c
         // Otherwise there is a schedule of this name, such as one with [Cron], and it stays.
     }
 
+    // If both day fields are restricted, Hangfire wants both to match. Here a plus says so.
+    private static string PatternOf(string cron) =>
+        cron.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [.. var fields, not ("*" or "?") and var weekday]
+        && fields is [.., not ("*" or "?"), _]
+            ? $"{string.Join(' ', fields)} +{weekday}"
+            : cron;
+
     /// <summary>Returns the job with all that continue it. Add headers of your own here, such as the tenant.</summary>
     private JobRequest JobOf(IStorageConnection connection, string id)
     {
         var data = connection.GetJobData(id);
         data.EnsureLoaded();
-        var culture = (string?)JsonNode.Parse(connection.GetJobParameter(id, "CurrentCulture") ?? "null") ?? "";
+        var culture = (string?)Parameter(connection, id, "CurrentCulture") ?? "";
+        var texts = (string?)Parameter(connection, id, "CurrentUICulture") ?? culture;
         var job = jobs.JobFor(CallOf(data.Job)) with
         {
-            Headers = new Dictionary<string, string> { ["culture"] = culture },
+            Headers = new Dictionary<string, string> { ["culture"] = culture, ["ui-culture"] = texts },
         };
-        return NextOf(connection, id).Aggregate(job, (all, next) => all.Then(JobOf(connection, next)));
+        return NextOf(connection, id) is [var next] ? job.Then(JobOf(connection, next.Id)) : job;
     }
 
     // Last things first: Hangfire would start a job when the one before it is deleted.
-    private void Delete(IStorageConnection connection, string id)
+    private void Delete(IStorageConnection connection, string id, string reason)
     {
         foreach (var next in NextOf(connection, id))
         {
-            Delete(connection, next);
+            Delete(connection, next.Id, MovedAlong);
         }
 
-        _old.Delete(id);
+        _old.ChangeState(id, new DeletedState { Reason = reason });
     }
 
-    private static IEnumerable<string> NextOf(IStorageConnection connection, string id) =>
-        JsonNode.Parse(connection.GetJobParameter(id, "Continuations") ?? "[]")!.AsArray()
-            .Select(next => (string)next!["JobId"]!);
+    // In a chain at most one job follows each job, at once, and after its success.
+    private static bool IsChain(IStorageConnection connection, string id) => NextOf(connection, id) switch
+    {
+        [] => true,
+        [var next] => next.Options != JobContinuationOptions.OnlyOnDeletedState
+            && (next.State.Reason == MovedAlong || next.State.Data["NextState"].Contains(nameof(EnqueuedState)))
+            && IsChain(connection, next.Id),
+        _ => false,
+    };
+
+    // Hangfire also lists continuations that were deleted or started by hand. Those that an interrupted move has
+    // deleted still count, so that the job is the same as before.
+    private static (string Id, JobContinuationOptions Options, StateData State)[] NextOf(
+        IStorageConnection connection, string id) =>
+    [
+        .. from next in Parameter(connection, id, "Continuations")?.AsArray() ?? []
+           let nextId = (string)next["JobId"]!
+           let state = connection.GetStateData(nextId)
+           where state is { Name: "Awaiting" } or { Reason: MovedAlong }
+           select (nextId, (JobContinuationOptions)((int?)next["Options"] ?? 0), state),
+    ];
+
+    private static JsonNode? Parameter(IStorageConnection connection, string id, string name) =>
+        JsonNode.Parse(connection.GetJobParameter(id, name) ?? "null");
 
     private static LambdaExpression CallOf(Job job)
     {

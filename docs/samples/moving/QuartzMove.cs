@@ -8,54 +8,75 @@ using Sched.Sdk;
 internal sealed partial class QuartzMove(
     IScheduler scheduler, IJobs jobs, SchedClient client, Func<IJobDetail, JobDataMap, object> messageOf)
 {
+    /// <summary>The triggers that stay in Quartz.NET, because they would fire at other times here.</summary>
+    public HashSet<TriggerKey> Left { get; } = [];
+
     /// <summary>Returns how many have moved. After an error, run it again: it continues.</summary>
     public async Task<int> RunAsync(CancellationToken stop = default)
     {
-        var keys = await scheduler.GetTriggerKeys(GroupMatcher<TriggerKey>.AnyGroup(), stop);
-        foreach (var key in keys)
+        var triggers = new List<(ITrigger Trigger, bool IsPaused)>();
+        foreach (var key in await scheduler.GetTriggerKeys(GroupMatcher<TriggerKey>.AnyGroup(), stop))
         {
-            var trigger = (await scheduler.GetTrigger(key, stop))!;
-            var detail = (await scheduler.GetJobDetail(trigger.JobKey, stop))!;
-            var data = new JobDataMap();
-            foreach (var (name, value) in detail.JobDataMap.Concat(trigger.JobDataMap))
+            var (trigger, state) = (await scheduler.GetTrigger(key, stop), await scheduler.GetTriggerState(key, stop));
+            triggers.Add((trigger!, state == TriggerState.Paused));
+            if (!CanMove(trigger!, state))
             {
-                data[name] = value;
+                Left.Add(key);
             }
 
-            var job = jobs.JobFor(messageOf(detail, data));
-            if (trigger is ISimpleTrigger { RepeatCount: 0 })
+            if (trigger!.Continuation.Parent is { } parent)
             {
-                await client.SubmitAsync(job with { Id = $"quartz-{key}", Due = trigger.StartTimeUtc }, stop);
+                Left.UnionWith([key, parent]);
             }
-            else
-            {
-                await client.Schedules.PutAsync(
-                    new ScheduleRequest
-                    {
-                        Name = $"{key}",
-                        Times = TimesOf(trigger),
-                        Job = job,
-                        IsPaused = await scheduler.GetTriggerState(key, stop) == TriggerState.Paused,
-                    },
-                    stop);
-            }
-
-            await scheduler.UnscheduleJob(key, stop);
         }
 
-        return keys.Count;
+        triggers.RemoveAll(each => Left.Contains(each.Trigger.Key));
+        foreach (var (trigger, isPaused) in triggers)
+        {
+            await MoveAsync(trigger, isPaused, stop);
+            await scheduler.UnscheduleJob(trigger.Key, stop);
+        }
+
+        return triggers.Count;
     }
 
-    private static ScheduleTimes TimesOf(ITrigger trigger) => trigger switch
+    // A schedule can be paused, but a single job cannot.
+    private static bool CanMove(ITrigger trigger, TriggerState state) => trigger.CalendarName is null && trigger switch
     {
-        ICronTrigger cron => new ScheduleTimes { Cron = [PatternOf(cron)], Zone = cron.TimeZone.Id },
-        ISimpleTrigger { RepeatCount: -1 } simple => new ScheduleTimes
-        {
-            Every = [$"{(long)simple.RepeatInterval.TotalMilliseconds}ms"],
-            Phase = simple.StartTimeUtc,
-        },
-        _ => throw new NotSupportedException($"Say here when {trigger.Key} fires, a {trigger.GetType().Name}."),
+        ISimpleTrigger { RepeatCount: 0 } => state == TriggerState.Normal,
+        ISimpleTrigger { RepeatCount: -1 } or ICronTrigger => state is TriggerState.Normal or TriggerState.Paused,
+        _ => false,
     };
+
+    private async Task MoveAsync(ITrigger trigger, bool isPaused, CancellationToken stop)
+    {
+        var detail = (await scheduler.GetJobDetail(trigger.JobKey, stop))!;
+        var data = new JobDataMap();
+        foreach (var (name, value) in detail.JobDataMap.Concat(trigger.JobDataMap))
+        {
+            data[name] = value;
+        }
+
+        var job = jobs.JobFor(messageOf(detail, data));
+        if (trigger is ISimpleTrigger { RepeatCount: 0 })
+        {
+            await client.SubmitAsync(job with { Id = $"quartz-{trigger.Key}", Due = trigger.StartTimeUtc }, stop);
+            return;
+        }
+
+        // A trigger may still fire at its end, and a schedule may not.
+        var times = TimesOf(trigger) with
+        {
+            Start = trigger.PreviousFireTimeUtc is null ? trigger.StartTimeUtc : null,
+            End = trigger.EndTimeUtc?.AddMilliseconds(1),
+        };
+        await client.Schedules.PutAsync(
+            new ScheduleRequest { Name = $"{trigger.Key}", Times = times, Job = job, IsPaused = isPaused }, stop);
+    }
+
+    private static ScheduleTimes TimesOf(ITrigger trigger) => trigger is ICronTrigger cron
+        ? new ScheduleTimes { Cron = [PatternOf(cron)], Zone = cron.TimeZone.Id }
+        : ScheduleTimes.Elapsed(((ISimpleTrigger)trigger).RepeatInterval, phase: trigger.StartTimeUtc);
 
     // Quartz.NET counts weekdays from 1 for Sunday, and 5/15 goes up to the end of the field.
     private static string PatternOf(ICronTrigger trigger)

@@ -3,6 +3,7 @@ extern alias moving;
 using System.Collections.Concurrent;
 using System.Globalization;
 using Hangfire;
+using Hangfire.States;
 using Hangfire.Storage.SQLite;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
@@ -27,6 +28,10 @@ public sealed class MovingTests : IDisposable
     private readonly Mails _mails = new();
 
     private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+
+    // Without those of the shop's own schedule.
+    private IEnumerable<string> MovedMails =>
+        _mails.Sent.Where(static mail => !mail.Contains("boss", StringComparison.Ordinal));
 
     public void Dispose() => _folder.Dispose();
 
@@ -69,6 +74,71 @@ public sealed class MovingTests : IDisposable
     }
 
     [Fact]
+    public async Task A_job_that_would_run_in_another_way_stays_in_Hangfire()
+    {
+        using var storage = new SQLiteStorage(Path.Combine(_folder.Path, "hangfire.db"));
+        var old = new BackgroundJobClient(storage);
+        CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
+        string[] left = [Enqueue("twins"), Enqueue("refund"), Enqueue("delay")];
+        old.ContinueJobWith(left[0], Report("first twin"));
+        old.ContinueJobWith(left[0], Report("second twin"));
+        old.ContinueJobWith(left[1], Report("after a deletion"), JobContinuationOptions.OnlyOnDeletedState);
+        old.ContinueJobWith(left[2], Report("later"), new ScheduledState(TimeSpan.FromDays(30)));
+        old.Delete(old.ContinueJobWith(Enqueue("anna"), Report("deleted")));
+        var later = old.Schedule(Report("carl"), Saturday.AddHours(1));
+        old.ChangeState(old.ContinueJobWith(later, Report("bert")), new EnqueuedState());
+        new RecurringJobManager(storage).AddOrUpdate("first-monday", Report("dora"), "0 8 1-7 * MON");
+
+        await using var shop = NewShop();
+        await using var sched = await SchedTest.StartAsync(shop, Saturday);
+        var move = new moving::HangfireMove(storage, JobsOf(sched), ClientOf(sched));
+        Assert.Equal(4, await move.RunAsync(Cancelled));
+        Assert.Equal(left.Order(), move.Left.Order());
+        using var connection = storage.GetConnection();
+        Assert.All(left, id => Assert.Equal(EnqueuedState.StateName, connection.GetStateData(id).Name));
+
+        await sched.AdvanceAsync(TimeSpan.FromDays(10));
+        Assert.Equal(
+            [
+                "05-01 12:00 : report to anna",
+                "05-01 12:00 : report to bert",
+                "05-01 13:00 : report to carl",
+                "05-03 08:00 : report to dora",
+            ],
+            MovedMails.Order(StringComparer.Ordinal));
+
+        string Enqueue(string mail) => old.Enqueue(Report(mail));
+    }
+
+    [Fact]
+    public async Task A_trigger_keeps_its_start_and_its_end_or_stays_in_Quartz_NET()
+    {
+        await using var scheduler = await QuartzSchedulerBuilder.Create().BuildScheduler(Cancelled);
+        await scheduler.AddCalendar("holidays", new Quartz.Impl.Calendar.HolidayCalendar(), default, Cancelled);
+        await AddAsync(Trigger("limited").StartAt(Saturday.AddDays(1)).EndAt(Saturday.AddDays(2).AddHours(1))
+            .WithCronSchedule("0 0 13 * * ?", static cron => cron.InTimeZone(TimeZoneInfo.Utc)).Build());
+        await AddAsync(Trigger("calendar").WithCalendarName("holidays").WithCronSchedule("0 0 13 * * ?").Build());
+        await AddAsync(Trigger("paused").StartAt(Saturday.AddDays(1)).Build());
+        await scheduler.PauseTrigger(new TriggerKey("paused"), Cancelled);
+        await AddAsync(Trigger("parent").StartAt(Saturday.AddDays(1)).Build());
+        await AddAsync(Trigger("child").StartAfter(new TriggerKey("parent")).Build());
+
+        await using var shop = NewShop();
+        await using var sched = await SchedTest.StartAsync(shop, Saturday);
+        var move = new moving::QuartzMove(scheduler, JobsOf(sched), ClientOf(sched), (job, _) => Report(job.Key.Name));
+        Assert.Equal(1, await move.RunAsync(Cancelled));
+        Assert.Equal(["calendar", "child", "parent", "paused"], move.Left.Select(static key => key.Name).Order());
+
+        await sched.AdvanceAsync(TimeSpan.FromDays(5));
+        Assert.Equal(["05-02 13:00 : report to limited", "05-03 13:00 : report to limited"], MovedMails);
+
+        static TriggerBuilder<Quartz.IJob> Trigger(string name) => TriggerBuilder.Create().WithIdentity(name);
+
+        async Task AddAsync(ITrigger trigger) => await scheduler.ScheduleJob(
+            JobBuilder.Create<NoJob>().WithIdentity(trigger.Key.Name).Build(), trigger, default, Cancelled);
+    }
+
+    [Fact]
     public async Task Triggers_that_wait_in_Quartz_NET_fire_here_once()
     {
         await using var scheduler = await QuartzSchedulerBuilder.Create().BuildScheduler(Cancelled);
@@ -81,7 +151,7 @@ public sealed class MovingTests : IDisposable
         var report = JobBuilder.Create<NoJob>().WithIdentity("report").Build();
         await scheduler.ScheduleJob(
             report,
-            TriggerBuilder.Create().WithIdentity("mondays").UsingJobData("mail", "dora")
+            TriggerBuilder.Create().WithIdentity("mondays").UsingJobData("mail", "dora").StartAt(Saturday)
                 .WithCronSchedule("0 0/30 8 ? * 2", static cron => cron.InTimeZone(TimeZoneInfo.Utc)).Build(),
             default,
             Cancelled);
@@ -105,8 +175,11 @@ public sealed class MovingTests : IDisposable
                 "05-03 08:00 : report to dora",
                 "05-03 08:30 : report to dora",
             ],
-            _mails.Sent.Where(static mail => !mail.Contains("boss", StringComparison.Ordinal)));
+            MovedMails);
     }
+
+    private static System.Linq.Expressions.Expression<Action<IMailer>> Report(string mail) =>
+        mailer => mailer.ReportAsync(mail, default);
 
     private static System.Linq.Expressions.Expression<Action<IMailer>> Call(
         System.Linq.Expressions.Expression<Action<IMailer>> call) => call;
