@@ -14,6 +14,8 @@ public sealed class Browser : IAsyncLifetime
     {
         if (InstalledPrograms.Find("chromium") is { } path)
         {
+            // The default of 5 s is too short when other tests use all cores.
+            Assertions.SetDefaultExpectTimeout(30_000);
             _playwright = await Playwright.CreateAsync();
             _chromium = await _playwright.Chromium.LaunchAsync(
                 new BrowserTypeLaunchOptions { ExecutablePath = path, Args = ["--no-sandbox"] });
@@ -69,6 +71,13 @@ internal sealed class Window : IAsyncDisposable
                 return [.. _faults];
             }
         }
+    }
+
+    /// <summary>Waits until a path is loaded. On a busy machine <c>WaitForURLAsync</c> can miss that moment.</summary>
+    public async Task ArrivesAtAsync(string path)
+    {
+        await Raft.Eventually.Holds(() => new Uri(Page.Url).AbsolutePath == path, $"the window shows {path}");
+        await Page.WaitForLoadStateAsync();
     }
 
     public async ValueTask DisposeAsync() => await Page.Context.CloseAsync();

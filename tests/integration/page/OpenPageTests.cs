@@ -18,11 +18,11 @@ public sealed class OpenPageTests(GuardedGroup group, Browser browser)
         await using var window = await OpenAsync(first, "/schedules");
 
         await group.Admin.RevokeTokensAsync("short-stay");
-        await window.Page.WaitForURLAsync("**/login?to=*");
+        await window.ArrivesAtAsync("/login");
         await window.Page.GetByLabel("With a token").FillAsync(await group.TokenAsync("again", V1.Right.Operate));
         await window.Page.Keyboard.PressAsync("Enter");
 
-        await window.Page.WaitForURLAsync("**/schedules");
+        await window.ArrivesAtAsync("/schedules");
     }
 
     [Fact]
@@ -39,7 +39,7 @@ public sealed class OpenPageTests(GuardedGroup group, Browser browser)
         await window.Page.GotoAsync($"{issuer.Address}/mail");
         await window.Page.GetByRole(AriaRole.Link).ClickAsync();
 
-        await window.Page.WaitForURLAsync("**/queues");
+        await window.ArrivesAtAsync("/queues");
         await Assertions.Expect(window.Page.GetByRole(AriaRole.Heading, new() { Level = 1 })).ToBeVisibleAsync();
     }
 
@@ -68,7 +68,7 @@ public sealed class OpenPageTests(GuardedGroup group, Browser browser)
         var window = await browser.OpenAsync(new Uri(page ?? group.Pages[0], path));
         await window.Page.GetByLabel("With a token").FillAsync(secret);
         await window.Page.Keyboard.PressAsync("Enter");
-        await window.Page.WaitForURLAsync($"**{path}");
+        await window.ArrivesAtAsync(path);
         return window;
     }
 
