@@ -26,30 +26,38 @@ internal static class ClusterOutput
 
     private static string LeaderOf(Cluster cluster) =>
         cluster.Leader.Length > 0 ? cluster.Leader
-        : cluster.Members.Count(static member => member.IsReachable) > cluster.Members.Count / 2
-            ? "none: the nodes are electing one"
-            : "none: no majority of the nodes answers";
+        : cluster.Members.Count(static member => member.IsReachable) < cluster.Majority()
+            ? "none: no majority of the nodes answers"
+        : cluster.Members.Count(ClusterRules.IsFit) < cluster.Majority()
+            ? "none: no majority of the nodes answers and has a good disk"
+        : "none: the nodes are electing one";
+
+    // A node that waits for room on its disk has not read its folder, so its figures are no facts.
+    private static bool HasState(Cluster cluster) => cluster.ClusterId.Length > 0 || cluster.Level > 0;
 
     public static void Describe(Printer printer, Cluster cluster, DateTimeOffset now)
     {
         printer.Facts(
             ("cluster", $"{cluster.Name} {cluster.ClusterId}"),
             ("leader", LeaderOf(cluster)),
-            ("state", cluster.StateAge is { } age ? $"{TimeText.Show(age.ToTimeSpan())} old" : ""),
+            ("state", !HasState(cluster) ? "this node knows none yet; another node may"
+                : cluster.StateAge is { } age ? $"{TimeText.Show(age.ToTimeSpan())} old" : ""),
             ("away", AwayOf(cluster)),
-            ("term", Number(cluster.Term)),
+            ("term", Known(Number(cluster.Term))),
             ("committed", Number(CommittedOf(cluster))),
             ("last entry", TimeText.Show(cluster.Clock?.ToDateTimeOffset())),
             ("clock jump", cluster.UntrustedClockJump?.ToTimeSpan() is not { } jump ? ""
                 : $"the nodes' clocks are {TimeText.Show(jump)} ahead, and the cluster does not follow them.\n"
                 + "If they are right, run: schedctl cluster accept-time"),
-            ("live jobs", Number(cluster.LiveJobs)),
-            ("workers", Number(cluster.Sessions)),
+            ("live jobs", Known(Number(cluster.LiveJobs))),
+            ("workers", Known(Number(cluster.Sessions))),
             ("troubles", TroublesOf(cluster)),
             ("version", VersionsOf(cluster)),
-            ("level", LevelOf(cluster, now)));
+            ("level", Known(LevelOf(cluster, now))));
         printer.Gap();
         printer.Rows(Columns, cluster.Members.Select(member => Row(member, CommittedOf(cluster))));
+
+        string Known(string figure) => HasState(cluster) ? figure : "";
     }
 
     // The node that answered has not heard from this member since it started, so it knows only the member's name.
@@ -75,7 +83,8 @@ internal static class ClusterOutput
 
     private static string StateOf(Member member) => !member.IsReachable ? "AWAY"
         : member.FetchedBytesInAll > 0 ? $"fetching {member.FetchedBytes * 100 / member.FetchedBytesInAll}%"
-        : member.IsLeader ? "leader" : "follower";
+        : member.IsLeader ? "leader"
+        : member.IsFit() ? "follower" : "BAD DISK";
 
     public static long CommittedOf(Cluster cluster) =>
         cluster.Members.Select(static member => member.CommitIndex).DefaultIfEmpty().Max();

@@ -49,7 +49,7 @@ internal sealed record Complaint(int ExitCode, string Reason, string Message)
         var facts = Metadata.Count == 0
             ? ""
             : $" [{string.Join(", ", Metadata.Select(static pair => $"{pair.Key}: {pair.Value}"))}]";
-        var hint = ExitCode == ExitCodes.Unavailable
+        var hint = ExitCode == ExitCodes.Unavailable && Reason != SchedReasons.NoLeader
             ? " Check that a node runs there, or name other nodes with --endpoint or SCHED_ENDPOINTS. On a node's own "
                 + "machine use sudo, or log in: schedctl login ADDRESS."
             : "";

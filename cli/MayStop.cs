@@ -18,7 +18,7 @@ internal static class MayStop
         }
 
         string[] absent = [.. others.Where(member => !IsThere(member, cluster)).Select(static member => member.Name)];
-        var needed = (cluster.Members.Count / 2) + 1;
+        var needed = cluster.Majority();
         var may = cluster.Leader.Length > 0 && others.Length - absent.Length >= needed;
         if (session.Printer.IsJson)
         {
@@ -37,8 +37,6 @@ internal static class MayStop
         return may ? ExitCodes.Ok : cluster.Leader.Length > 0 ? ExitCodes.Trouble : ExitCodes.Unavailable;
     }
 
-    // A node whose disk is full or hangs may answer, but takes no part in its group.
-    private static bool IsThere(Member member, Cluster cluster) => member.IsReachable && member.FetchedBytesInAll == 0
-        && ClusterOutput.Lag(member, ClusterOutput.CommittedOf(cluster)) <= LagMax
-        && !member.Troubles.Any(static trouble => trouble.Name.StartsWith("DISK_", StringComparison.Ordinal));
+    private static bool IsThere(Member member, Cluster cluster) =>
+        member.IsFit() && ClusterOutput.Lag(member, ClusterOutput.CommittedOf(cluster)) <= LagMax;
 }

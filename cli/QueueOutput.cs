@@ -78,7 +78,8 @@ internal static class QueueOutput
             (queue is { Workers: 0, Ready: > 0 }, "no worker"),
             (queue.OldestReady is not null, $"jobs wait since {TimeText.Minute(queue.OldestReady)}"),
             (queue.FailuresInRow >= FailuresShown,
-                $"{Number(queue.FailuresInRow)} failures in a row: {queue.LastError}"),
+                $"{Number(queue.FailuresInRow)} failures in a row"
+                + (string.IsNullOrEmpty(queue.LastError) ? "" : $": {queue.LastError}")),
             (queue.UnknownTypes.Count > 0, $"types unknown to the workers: {string.Join(", ", queue.UnknownTypes)}"),
             (queue.Unknown > 0, $"{queue.Unknown} unknown"),
             (queue.Expired > 0, $"{queue.Expired} expired"),

@@ -18,7 +18,10 @@ internal static class StatusCommand
         {
             // Without a leader, what the node knew last is better than nothing.
             using var session = new Session(parsed, globals, surroundings) { AcceptsOldState = true };
-            var spaces = await session.ListNamespacesAsync(stop);
+            var cluster = await session.CallAsync(session.Cluster.GetClusterAsync(new(), cancellationToken: stop));
+            var spaces = cluster.DistrustsTokens()
+                ? [new Namespace { Name = session.RequestedNamespace }]
+                : await session.ListNamespacesAsync(stop);
             var troubles = await ListAsync(session, spaces, stop);
             if (session.Printer.IsJson)
             {

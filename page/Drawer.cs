@@ -23,6 +23,7 @@ internal sealed partial class Drawer(ILoggerFactory loggers)
         try
         {
             return view.Picture.Fault is { } fault ? throw fault
+                : view.Picture.HasOnlyNodes ? await DrawAsync<Nodes>(view, StatusCodes.Status200OK)
                 : view.IsSpaceKnown ? await DrawAsync<T>(view, StatusCodes.Status200OK)
                 : await DrawAsync<NotFound>(view, StatusCodes.Status404NotFound);
         }

@@ -15,6 +15,9 @@ public sealed class Picture
     /// <summary>Who the viewer is, and what the page may do for this person.</summary>
     public required Token Token { get; init; }
 
+    /// <summary>True if the node tells this viewer only about the nodes, because it has long had no leader.</summary>
+    public bool HasOnlyNodes => Cluster.DistrustsTokens() && Token.Number != 0;
+
     /// <summary>Why the cluster could not be read; else null.</summary>
     public SchedException? Fault { get; init; }
 
@@ -76,11 +79,17 @@ internal sealed class Pictures(TimeProvider time)
             var queues = new QueueService.QueueServiceClient(client.Invoker);
             var cluster = new ClusterService.ClusterServiceClient(client.Invoker).GetClusterAsync(new()).ResponseAsync;
             var token = new AccessService.AccessServiceClient(client.Invoker).GetOwnTokenAsync(new()).ResponseAsync;
-            var spaces = PagedList.ReadAsync(
+            var bare = new Picture { Cluster = await cluster, Token = await token, Spaces = [] };
+            if (bare.HasOnlyNodes)
+            {
+                return bare;
+            }
+
+            var spaces = await PagedList.ReadAsync(
                 new ListNamespacesRequest(),
                 request => queues.ListNamespacesAsync(request),
                 static page => page.Namespaces).ToListAsync();
-            return new Picture { Cluster = await cluster, Token = await token, Spaces = await spaces };
+            return new Picture { Cluster = bare.Cluster, Token = bare.Token, Spaces = spaces };
         }
         catch (SchedException e)
         {

@@ -103,11 +103,12 @@ internal sealed class ClockWatch(NodeContext node)
 
     private void Say(Reading[] clocks, long? right)
     {
-        var wrong = clocks.Where(clock => Math.Abs((clock.Offset - right) ?? 0) > GroupTime.SlightError.Ticks);
+        var wrong = Array.FindAll(clocks, clock => Math.Abs((clock.Offset - right) ?? 0) > GroupTime.SlightError.Ticks);
         var names = string.Join(", ", wrong.Select(clock => Describe(clock.Name, clock.Offset!.Value - right!.Value)));
         node.Troubles.Set(
             NodeTroubles.ClockWrong,
-            names.Length == 0 ? null : $"The members' clocks differ: {names} the others'. Set it, by NTP or the like.");
+            names.Length == 0 ? null : $"The members' clocks differ: {names} the others'. Set it, by NTP or the like.",
+            about: string.Join(", ", wrong.Select(static clock => clock.Name)));
 
         _unknownSince = right is null && clocks.Length > 1 ? _unknownSince ?? node.Time.GetTimestamp() : null;
         node.Troubles.Set(

@@ -56,7 +56,7 @@ internal sealed partial class GroupWatch(NodeContext node) : IWatch
         var isLeading = node.Shell.IsLeading;
         node.Troubles.Set(NodeTroubles.GroupHeld, node.Shell.IsHeld ? Faults.GroupHeld().Message : null);
         var away = isLeading ? string.Join(", ", node.Peers.Away().Except(node.Peers.Empty())) : "";
-        node.Troubles.Set(NodeTroubles.MemberAway, away.Length == 0 ? null : $"{away} does not answer.");
+        node.Troubles.Set(NodeTroubles.MemberAway, away.Length == 0 ? null : $"{away} does not answer.", about: away);
 
         // Each must be replaced by a command of its own, so they are named one after the other.
         var empty = isLeading ? node.Peers.Empty().FirstOrDefault() : null;
@@ -72,7 +72,8 @@ internal sealed partial class GroupWatch(NodeContext node) : IWatch
             NodeTroubles.MemberBehind,
             isLeading && behind >= node.Settings.LogBounds.EntriesAlarm
                 ? $"{member} is {behind} entries behind. It will download a checkpoint instead of reading the log."
-                : null);
+                : null,
+            about: member);
     }
 
     // During an update the next node may stop only when this one can take its place.

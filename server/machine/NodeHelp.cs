@@ -14,7 +14,7 @@ internal static class NodeHelp
 
     private static readonly (string Name, int Severity, string Unaffected, string Command)[] Rows =
     [
-        (NoLeader, 3, "Jobs that were accepted are not lost, and those that run go on.", ShowNodes),
+        (NoLeader, 3, $"{Accepted} Workers stop their jobs when their sessions expire.", ShowNodes),
         (GroupHeld, 3, "Nothing is lost: the jobs wait.", "schedctl cluster release"),
         (EntryFailed, 3, Accepted, ShowNodes),
         (DiskFull, 3, Accepted, ShowNodes),
@@ -23,7 +23,7 @@ internal static class NodeHelp
         (ClockJump, 3, "Jobs that run go on.", "schedctl cluster accept-time"),
         (DiskLow, 2, Accepted, ShowNodes),
         (DiskHung, 2, Others, ShowNodes),
-        (MemberAway, 2, Others, ShowNodes),
+        (MemberAway, 2, $"{Others} Start it, or replace it if its machine is lost.", ShowNodes),
         (MemberEmpty, 2, Others, "schedctl cluster replace NAME"),
         (DigestDiffers, 2, "", ShowNodes),
         (FolderCopied, 2, "The original does its work.", ShowNodes),

@@ -61,8 +61,14 @@ internal sealed class NightPlan
     private readonly List<(uint[] Queues, NightSlots Slots)> _workers = [];
     private readonly Dictionary<uint, NightSlots> _limits = [];
 
-    /// <summary>Adds workers that serve the same queues.</summary>
-    public void AddWorkers(uint[] queues, int slots) => _workers.Add((queues, new NightSlots(slots)));
+    /// <summary>Adds workers that serve the same queues. If all of them are silent, they have no slots.</summary>
+    public void AddWorkers(uint[] queues, int slots)
+    {
+        if (slots > 0)
+        {
+            _workers.Add((queues, new NightSlots(slots)));
+        }
+    }
 
     /// <summary>Limits how many runs of a queue are active at the same time.</summary>
     public void Limit(uint queue, int count) => _limits[queue] = new NightSlots(count);

@@ -190,7 +190,7 @@ internal sealed class RunCheck(
     {
         if (!schedule.LastRunFailed)
         {
-            return Yes(schedule.LastSuccess is null ? "It has not run yet." : "The last run has succeeded.");
+            return Yes(schedule.LastSuccess is null ? "No run has ended yet." : "The last run has succeeded.");
         }
 
         var error = schedule.Ledger.Select(static line => line.Error).FirstOrDefault(static text => text.Length > 0);

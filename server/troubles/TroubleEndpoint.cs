@@ -1,5 +1,7 @@
+using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Sched.Engine;
+using Sched.Leader;
 using Sched.Server.Answers;
 using Sched.Server.Group;
 using Sched.Server.Machine;
@@ -60,7 +62,26 @@ internal sealed partial class TroubleEndpoint(NodeContext node) : TroubleService
     }
 
     // Each node knows its own troubles, and reports them to the others.
-    private IEnumerable<V1.Trouble> ListOfNodes() => node.Troubles.All.Concat(
+    private IEnumerable<V1.Trouble> ListOfNodes() => ListOwn().Concat(
         node.Peers.Others.Where(static link => link.IsReachable).SelectMany(
             static link => link.Report?.Troubles ?? []));
+
+    // The node raises NO_LEADER only after some seconds. An answer from an old state has it at once: without it, the
+    // caller would take the old state for the present one, and say that all is well.
+    private List<V1.Trouble> ListOwn()
+    {
+        List<V1.Trouble> own = [.. node.Troubles.All];
+        if (OldState.IsEnough && !own.Exists(static trouble => trouble.Name == NodeTroubles.NoLeader))
+        {
+            own.Add(NodeHelp.Help(new V1.Trouble
+            {
+                Name = NodeTroubles.NoLeader,
+                Object = node.Settings.Name,
+                Text = node.NoLeader().Message,
+                Since = (node.Time.GetUtcNow() - node.Shell.SilentFor).ToTimestamp(),
+            }));
+        }
+
+        return own;
+    }
 }

@@ -1,6 +1,9 @@
+using System.Net;
 using Sched.Sdk;
+using Sched.Tests.Integration.Page;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Integration.Server;
+using Sched.Tests.Nodes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Access;
@@ -19,12 +22,15 @@ public sealed class OldStateTests
         await group.Admin.SubmitAsync(new JobRequest { Id = "j", Type = "t", Payload = "secret"u8.ToArray() }, Stop);
         await group.SettledAsync();
         var node = group.Nodes[0];
+        using var person = new Person(group.Pages[0]);
+        await person.SendAsync("/login", ("token", node.Token!));
         group.Nodes[1].Process.Kill();
         group.Nodes[2].Process.Kill();
         using var strict = Connect(node, acceptsOldState: false);
         using var patient = Connect(node, acceptsOldState: true);
 
         Assert.Equal(SchedReasons.NoLeader, await ReasonAsync(strict.Admin.ListQueuesAsync(Stop)));
+        await StatusHasNoLeaderAsync(node);
         Assert.Contains(await patient.Admin.ListQueuesAsync(Stop), static queue => queue.Ready == 1);
         var job = Assert.Single((await patient.ListPageAsync(new JobFilter(), cancellationToken: Stop)).Jobs);
         Assert.Equal(("j", true), (job.Id, job.Payload.IsEmpty));
@@ -41,7 +47,10 @@ public sealed class OldStateTests
             async () => (await patient.ReadClusterAsync(Stop)).StateAge.ToTimeSpan() > TimeSpan.FromMinutes(1),
             "a minute has passed");
         Assert.Equal(SchedReasons.NoLeader, await ReasonAsync(patient.Admin.ListQueuesAsync(Stop)));
-        await patient.Troubles().GetTroublesAsync(new(), cancellationToken: Stop);
+        await StatusHasNoLeaderAsync(node);
+        var (_, status, page) = await person.OpenAsync("/jobs");
+        Assert.Equal(HttpStatusCode.OK, status);
+        Assert.Contains("so it shows only the nodes", page, StringComparison.Ordinal);
         using var socket = new SchedClient(new SchedClientOptions
         {
             Endpoints = [$"unix:{Path.Combine(node.Folder, "admin.sock")}"],
@@ -49,6 +58,14 @@ public sealed class OldStateTests
             AcceptsOldState = true,
         });
         Assert.NotEmpty(await socket.Admin.ListQueuesAsync(Stop));
+    }
+
+    private static async Task StatusHasNoLeaderAsync(ScheddNode node)
+    {
+        using var status = new RunningProgram(
+            "/usr/bin/env", [$"SCHED_TOKEN={node.Token}", Checkout.Schedctl, "status"], $"http://{node.Address}");
+        var end = await status.EndAsync();
+        Assert.True(end.ExitCode == 6 && end.Out.StartsWith("NO_LEADER", StringComparison.Ordinal), end.Text);
     }
 
     private static SchedClient Connect(ScheddNode node, bool acceptsOldState) =>

@@ -37,6 +37,47 @@ public sealed class BrowserTests(PageNode node, Browser browser) : IClassFixture
     }
 
     [Fact]
+    public async Task A_long_word_makes_no_screen_scroll_sideways()
+    {
+        var name = string.Concat(Enumerable.Repeat("long_name_", 8));
+        var job = new JobRequest { Type = name, Queue = name, Retry = new RetryRule { MaxAttempts = 1 } };
+        await node.Client.Schedules.PutAsync(
+            new ScheduleRequest { Name = name, Times = ScheduleTimes.Daily(new TimeOnly(23, 30)), Job = job }, Stop);
+        await node.Client.Schedules.TriggerAsync(name, cancellationToken: Stop);
+        for (var i = 0; i < 6; i++)
+        {
+            await node.Client.SubmitAsync(job with { Id = $"{name}{i}" }, Stop);
+        }
+
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        var working = new JobWorker(
+            new JobWorkerOptions { Endpoints = [node.Endpoint], Queues = [name], Name = name },
+            (_, _) => ValueTask.FromResult(JobResult.Fail($"Refused: https://{name}.org/{name}"))).RunAsync(stop.Token);
+        await Raft.Eventually.HoldsAsync(
+            async () => (await node.Client.Admin.ListQueuesAsync(Stop)).Any(static queue => queue.Dead == 7),
+            "the jobs have failed");
+
+        await using var window = await browser.OpenAsync(node.Address);
+        var wide = new List<string>();
+        foreach (var path in (string[])[
+            "/", "/jobs", $"/jobs/{name}0", "/queues", $"/queues/{name}", "/schedules", $"/schedules/{name}",
+            "/workers", "/night", "/weeks", "/search?q=long"])
+        {
+            await window.Page.GotoAsync(new Uri(node.Address, path).ToString());
+            foreach (var width in (int[])[390, 1024, 1440])
+            {
+                await window.Page.SetViewportSizeAsync(width, 900);
+                var needed = await window.Page.Locator("html").EvaluateAsync<int>("html => html.scrollWidth");
+                wide.AddRange(needed > width ? [$"{path}: {needed} of {width} px"] : []);
+            }
+        }
+
+        await stop.CancelAsync();
+        await working;
+        Assert.True(wide.Count == 0, string.Join('\n', wide));
+    }
+
+    [Fact]
     public async Task The_keyboard_is_enough_to_pause_a_queue()
     {
         await node.Client.Admin.PutQueueAsync("aaa", cancellationToken: Stop);
@@ -45,14 +86,14 @@ public sealed class BrowserTests(PageNode node, Browser browser) : IClassFixture
 
         await keys.PressAsync("g");
         await keys.PressAsync("q");
-        await page.WaitForURLAsync("**/queues");
+        await window.ArrivesAtAsync("/queues");
         while (await page.EvaluateAsync<string>("document.activeElement.textContent") is not "aaa")
         {
             await keys.PressAsync("j");
         }
 
         await keys.PressAsync("Enter");
-        await page.WaitForURLAsync("**/queues/aaa");
+        await window.ArrivesAtAsync("/queues/aaa");
         while (await page.EvaluateAsync<string>("document.activeElement.textContent") is not "Pause…")
         {
             await keys.PressAsync("Tab");

@@ -39,6 +39,9 @@ public sealed class GroupPageTests : IDisposable
         var queues = await ShowsAsync("queues", "There has been no leader for ");
         Assert.Contains(">mail<", queues, StringComparison.Ordinal);
         Assert.DoesNotContain("name=\"do\"", queues, StringComparison.Ordinal);
+        Assert.Contains("You see what was known last.", queues, StringComparison.Ordinal);
+        await ShowsAsync("nodes", "The group stands still. It needs 2 of its 3 nodes.");
+        await ShowsAsync("night", "Nothing starts without a leader");
     }
 
     private async Task<string> ShowsAsync(string path, string text)

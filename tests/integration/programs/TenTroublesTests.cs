@@ -77,7 +77,7 @@ public sealed class TenTroublesTests : IAsyncLifetime
     {
         await BreakAsync();
         SetClock(_group[2], seconds: 100);
-        var troubles = await TellsAsync([.. InShop, "CLOCK_WRONG n1"]);
+        var troubles = await TellsAsync([.. InShop, "CLOCK_WRONG n3"]);
         foreach (var trouble in troubles)
         {
             Assert.NotEmpty(trouble.GetProperty("text").GetString()!);
@@ -90,7 +90,7 @@ public sealed class TenTroublesTests : IAsyncLifetime
 
         _group[2].Process.Kill();
         await _client.SubmitManyAsync([.. Enumerable.Repeat(Parcel, 100_000)], Cancelled);
-        troubles = await TellsAsync(["MEMBER_AWAY n1", Flood]);
+        troubles = await TellsAsync(["MEMBER_AWAY n3", Flood]);
         await RunAsync(troubles.Single(static it => KeyOf(it) == Flood).GetProperty("command").GetString()!);
 
         // The operations page says how to go on.
@@ -102,11 +102,11 @@ public sealed class TenTroublesTests : IAsyncLifetime
         await TellsAsync([]);
 
         Assert.Equal(
-            [.. InShop, "CLOCK_WRONG n1", "MEMBER_AWAY n1", "MEMBER_EMPTY n3", Flood], _begun.Keys.ToHashSet());
+            [.. InShop, "CLOCK_WRONG n3", "MEMBER_AWAY n3", "MEMBER_EMPTY n3", Flood], _begun.Keys.ToHashSet());
 
         // On a busy machine a member can be away twice.
         Assert.All(_begun, static trouble => Assert.InRange(
-            trouble.Value, 1, trouble.Key == "MEMBER_AWAY n1" ? 2 : 1));
+            trouble.Value, 1, trouble.Key == "MEMBER_AWAY n3" ? 2 : 1));
     }
 
     private async Task BreakAsync()

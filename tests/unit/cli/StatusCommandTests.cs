@@ -120,6 +120,8 @@ public sealed class StatusCommandTests
     {
         switch (call.Method)
         {
+            case "GetCluster":
+                return new Cluster { Leader = "n1" };
             case "ListNamespaces":
                 return new ListNamespacesResponse
                 {

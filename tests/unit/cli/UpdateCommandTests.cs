@@ -61,6 +61,26 @@ public sealed class UpdateCommandTests
     }
 
     [Fact]
+    public async Task The_status_promises_no_election_that_a_full_disk_prevents()
+    {
+        _cluster.Leader = "";
+        _cluster.Members[1].IsReachable = false;
+        _cluster.Members[2].Troubles.Add(new Trouble { Name = "DISK_LOW" });
+        Assert.Equal(4, await _terminal.RunAsync("cluster status"));
+        Assert.Contains("no majority of the nodes answers and has a good", _terminal.Out, StringComparison.Ordinal);
+        Assert.Matches("n3 .* BAD DISK", _terminal.Out);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_not_read_its_folder_shows_no_figures()
+    {
+        _cluster.Level = 0;
+        await _terminal.RunAsync("cluster status");
+        Assert.Contains("this node knows none yet", _terminal.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("live jobs", _terminal.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_status_says_when_the_next_level_begins()
     {
         _cluster.NextLevel = 2;

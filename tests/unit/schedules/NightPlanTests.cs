@@ -23,6 +23,18 @@ public sealed class NightPlanTests
     }
 
     [Fact]
+    public void A_run_does_not_start_if_all_workers_of_its_queue_are_silent()
+    {
+        var plan = new NightPlan();
+        plan.AddWorkers([Db], 0);
+        var run = Run(Db, 0, 30);
+
+        Add(plan, run);
+
+        Assert.Null(run.StartMs);
+    }
+
+    [Fact]
     public void A_worker_of_two_queues_serves_both_in_turn()
     {
         var plan = new NightPlan();
