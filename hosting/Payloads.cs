@@ -7,8 +7,8 @@ using Sched.Sdk;
 namespace Sched.Hosting;
 
 /// <summary>
-/// Messages and the arguments of calls as JSON, without reflection if the options know their types. A value arrives
-/// whole, or there is an error.
+/// Messages and the arguments of calls as JSON, without reflection if the options know their types. The public
+/// properties of a value arrive whole, or there is an error.
 /// </summary>
 internal static class Payloads
 {
@@ -112,15 +112,28 @@ internal static class Payloads
     // JSON would write only the properties of the declared type, and reading it again would not show the loss.
     private static void RefuseDerivedObjects(JsonTypeInfo type)
     {
+        // A derived class without a name would be written, but read as its base class.
+        if (type.PolymorphismOptions is { DerivedTypes: var derived })
+        {
+            foreach (var unnamed in derived.Where(static each => each.TypeDiscriminator is null).ToArray())
+            {
+                derived.Remove(unnamed);
+            }
+
+            type.PolymorphismOptions = derived.Count == 0 ? null : type.PolymorphismOptions;
+        }
+
         if (type is { Kind: JsonTypeInfoKind.Object, Type.IsSealed: false, PolymorphismOptions: null })
         {
             type.OnSerializing += value =>
             {
-                if (value.GetType() != type.Type)
+                // A class that was made at run time is a proxy, such as those of EF Core, and has no data of its own.
+                var actual = value.GetType() is { Assembly.IsDynamic: true } proxy ? proxy.BaseType! : value.GetType();
+                if (actual != type.Type)
                 {
                     throw new JsonException(
-                        $"Its {value.GetType().Name} would arrive as a {type.Type.Name}. Write "
-                        + $"[JsonDerivedType(typeof({value.GetType().Name}), \"NAME\")] beside {type.Type.Name}.");
+                        $"Its {actual.Name} would arrive as a {type.Type.Name}. Write "
+                        + $"[JsonDerivedType(typeof({actual.Name}), \"NAME\")] beside {type.Type.Name}.");
                 }
             };
         }

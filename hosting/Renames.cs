@@ -21,6 +21,10 @@ internal static class Renames
         {
             CheckObject(sent, type);
         }
+        else if (sent.ValueKind == JsonValueKind.Object && sent.TryGetProperty("$values", out var items))
+        {
+            Check(items, type);
+        }
         else
         {
             foreach (var item in ItemsOf(sent, type.Kind))
@@ -59,7 +63,7 @@ internal static class Renames
             {
                 Check(each.Value, property.PropertyType, type.Options);
             }
-            else if (property is null && name != declared.PolymorphismOptions?.TypeDiscriminatorPropertyName)
+            else if (property is null && !IsMark(name, declared))
             {
                 unknown ??= name;
             }
@@ -82,6 +86,10 @@ internal static class Renames
             ? types.DerivedTypes.Where(each => $"{each.TypeDiscriminator}" == $"{mark}")
                 .Select(each => declared.Options.GetTypeInfo(each.DerivedType)).FirstOrDefault()
             : null;
+
+    // The serializer's own names, such as $id and $ref, are no properties.
+    private static bool IsMark(string name, JsonTypeInfo declared) =>
+        name.StartsWith('$') || name == declared.PolymorphismOptions?.TypeDiscriminatorPropertyName;
 
     private static bool IsMissing(JsonPropertyInfo property, JsonElement sent) =>
         (property.Set is not null || property.AssociatedParameter is not null)

@@ -121,7 +121,8 @@ public sealed class SchedSettings
     /// <summary>
     /// Changes every job that the application submits, also in a transaction, a batch or a schedule:
     /// <c>sched.OnSubmit((_, job, services) => job.With("tenant", services.GetRequiredService&lt;Tenant>().Id))</c>.
-    /// Jobs that follow others, and the runs of a schedule, have the headers of those.
+    /// It is not called for jobs that <c>Then</c> adds, nor for each run of a schedule: the cluster submits these, with
+    /// the headers of their parent or their schedule.
     /// </summary>
     /// <param name="change">
     /// Gets the message, the job, and the services from which <see cref="IJobs"/> was taken, such as those of the web

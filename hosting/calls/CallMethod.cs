@@ -84,7 +84,7 @@ internal sealed class CallMethod(
         }
 
         var target = ActivatorUtilities.GetServiceOrCreateInstance(services, service);
-        if (method.ReturnType == typeof(void) && IsAsyncVoid(ImplementationIn(target.GetType())))
+        if (method.ReturnType == typeof(void) && IsAsyncVoid(ImplementationIn(target)))
         {
             throw new JobFailedException($"A job cannot call {Kind.Type}, because {AsyncVoid}.");
         }
@@ -129,18 +129,12 @@ internal sealed class CallMethod(
     private bool Returns(Type generic) =>
         method.ReturnType.IsGenericType && method.ReturnType.GetGenericTypeDefinition() == generic;
 
-    // An interface does not show whether a method is 'async'.
-    [UnconditionalSuppressMessage("Trimming", "IL2072", Justification = "The service keeps all its members.")]
-    private MethodInfo ImplementationIn(Type target)
-    {
-        if (!method.DeclaringType!.IsInterface || !RuntimeFeature.IsDynamicCodeSupported)
-        {
-            return method;
-        }
-
-        var map = target.GetInterfaceMap(method.DeclaringType);
-        return map.TargetMethods[Array.IndexOf(map.InterfaceMethods, method)];
-    }
+    // An interface or a base class does not show whether a method is 'async'. A delegate knows what it calls.
+    private MethodInfo ImplementationIn(object target) => RuntimeFeature.IsDynamicCodeSupported
+        ? method.CreateDelegate(
+            Expression.GetDelegateType([.. _parameters.Select(static each => each.ParameterType), typeof(void)]),
+            target).Method
+        : method;
 
     private static bool IsAsyncVoid(MethodInfo method) =>
         method.ReturnType == typeof(void) && method.IsDefined(typeof(AsyncStateMachineAttribute));

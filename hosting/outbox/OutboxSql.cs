@@ -73,7 +73,7 @@ internal sealed record OutboxSql
         Place = """
             SELECT current_database() || '.' || COALESCE(
                 (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('sched_outbox')),
-                current_schema())
+                quote_ident(current_schema()))
             """,
         Read = $"""
             SET LOCAL idle_in_transaction_session_timeout = '30s';

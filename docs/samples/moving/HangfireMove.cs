@@ -14,8 +14,8 @@ internal sealed class HangfireMove(JobStorage storage, IJobs jobs, SchedClient c
 
     private readonly BackgroundJobClient _old = new(storage);
 
-    /// <summary>The ids of jobs that stay in Hangfire, because no chain can stand for their continuations.</summary>
-    public HashSet<string> Left { get; } = [];
+    /// <summary>The ids of the jobs that stay in Hangfire, each with the reason.</summary>
+    public Dictionary<string, string> Left { get; } = [];
 
     /// <summary>Returns how many have moved. After an error, run it again: it continues.</summary>
     public async Task<int> RunAsync(CancellationToken stop = default)
@@ -30,33 +30,52 @@ internal sealed class HangfireMove(JobStorage storage, IJobs jobs, SchedClient c
         // A deleted job stays in its queue until a server finds it there.
         var waiting = ready.Concat(later)
             .Where(job => connection.GetStateData(job.Id)?.Name is "Enqueued" or "Scheduled").ToList();
-        Left.UnionWith(waiting.Select(job => job.Id).Where(id => !IsChain(connection, id)));
-        waiting.RemoveAll(job => Left.Contains(job.Id));
+        var count = 0;
         foreach (var (id, due) in waiting)
         {
-            // The cluster knows the id if this program has ended between these two calls.
-            await client.SubmitAsync(JobOf(connection, id) with { Id = $"hangfire-{id}", Due = due }, stop);
-            Delete(connection, id, "Moved to Sched");
+            if (TryMake(id, () => JobOf(connection, id)) is { } job)
+            {
+                // The cluster knows the id if this program has ended between these two calls.
+                await client.SubmitAsync(job with { Id = $"hangfire-{id}", Due = due }, stop);
+                Delete(connection, id, "Moved to Sched");
+                count++;
+            }
         }
 
         // 'Cron.Never' has no next time.
-        var recurring = connection.GetRecurringJobs().Where(job => job.NextExecution is not null).ToList();
-        foreach (var job in recurring)
+        foreach (var old in connection.GetRecurringJobs().Where(job => job.NextExecution is not null))
         {
-            await MoveAsync(job, stop);
-            new RecurringJobManager(storage).RemoveIfExists(job.Id);
+            if (TryMake(old.Id, () => jobs.JobFor(CallOf(old.Job ?? throw old.LoadException))) is { } job)
+            {
+                await MoveAsync(old, job, stop);
+                new RecurringJobManager(storage).RemoveIfExists(old.Id);
+                count++;
+            }
         }
 
-        return waiting.Count + recurring.Count;
+        return count;
     }
 
-    private async Task MoveAsync(RecurringJobDto job, CancellationToken stop)
+    private JobRequest? TryMake(string id, Func<JobRequest> make)
+    {
+        try
+        {
+            return make();
+        }
+        catch (Exception error) when (error is NotSupportedException or InvalidOperationException or JobLoadException)
+        {
+            Left[id] = error.Message;
+            return null;
+        }
+    }
+
+    private async Task MoveAsync(RecurringJobDto old, JobRequest job, CancellationToken stop)
     {
         var schedule = new ScheduleRequest
         {
-            Name = job.Id,
-            Times = new ScheduleTimes { Cron = [PatternOf(job.Cron)], Zone = job.TimeZoneId ?? "UTC" },
-            Job = jobs.JobFor(CallOf(job.Job)),
+            Name = old.Id,
+            Times = new ScheduleTimes { Cron = [PatternOf(old.Cron)], Zone = old.TimeZoneId ?? "UTC" },
+            Job = job,
             Etag = ScheduleRequest.NoEtag,
         };
         var result = (await client.Schedules.PutManyAsync([schedule], cancellationToken: stop))[0];
@@ -86,7 +105,12 @@ internal sealed class HangfireMove(JobStorage storage, IJobs jobs, SchedClient c
         {
             Headers = new Dictionary<string, string> { ["culture"] = culture, ["ui-culture"] = texts },
         };
-        return NextOf(connection, id) is [var next] ? job.Then(JobOf(connection, next.Id)) : job;
+        return NextOf(connection, id) switch
+        {
+            [] => job,
+            [var next] when IsPlain(next.Options, next.State) => job.Then(JobOf(connection, next.Id)),
+            _ => throw new NotSupportedException($"The continuations of job {id} are no plain chain."),
+        };
     }
 
     // Last things first: Hangfire would start a job when the one before it is deleted.
@@ -100,15 +124,10 @@ internal sealed class HangfireMove(JobStorage storage, IJobs jobs, SchedClient c
         _old.ChangeState(id, new DeletedState { Reason = reason });
     }
 
-    // In a chain at most one job follows each job, at once, and after its success.
-    private static bool IsChain(IStorageConnection connection, string id) => NextOf(connection, id) switch
-    {
-        [] => true,
-        [var next] => next.Options != JobContinuationOptions.OnlyOnDeletedState
-            && (next.State.Reason == MovedAlong || next.State.Data["NextState"].Contains(nameof(EnqueuedState)))
-            && IsChain(connection, next.Id),
-        _ => false,
-    };
+    // In a chain a job follows at once, and after a success.
+    private static bool IsPlain(JobContinuationOptions options, StateData state) =>
+        options != JobContinuationOptions.OnlyOnDeletedState
+        && (state.Reason == MovedAlong || state.Data["NextState"].Contains(nameof(EnqueuedState)));
 
     // Hangfire also lists continuations that were deleted or started by hand. Those that an interrupted move has
     // deleted still count, so that the job is the same as before.

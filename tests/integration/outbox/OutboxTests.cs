@@ -371,6 +371,17 @@ public sealed class PostgreSqlOutboxTests(OneNode node, PostgreSqlServer server)
     }
 
     [Fact]
+    public async Task The_first_transaction_has_several_jobs_in_a_schema_with_a_capital_letter()
+    {
+        await RunAsync("CREATE SCHEMA \"Shop\"");
+        var shop = $"{Database};Search Path='\"Shop\"'";
+        using var host = NewHost(connect: () => Connect(shop));
+
+        await PlaceAsync(host, [1, 2], connection: Connect(shop));
+        Assert.Equal(2, await RelayAsync(host));
+    }
+
+    [Fact]
     public async Task A_job_is_refused_when_the_relay_has_found_a_table_in_another_schema()
     {
         using var host = NewHost(connect: () => Connect($"{Database};Search Path=tenant,public"));

@@ -79,7 +79,8 @@ public sealed class MovingTests : IDisposable
         using var storage = new SQLiteStorage(Path.Combine(_folder.Path, "hangfire.db"));
         var old = new BackgroundJobClient(storage);
         CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
-        string[] left = [Enqueue("twins"), Enqueue("refund"), Enqueue("delay")];
+        string[] left =
+            [Enqueue("twins"), Enqueue("refund"), Enqueue("delay"), old.Enqueue<Mails>(m => m.Forget())];
         old.ContinueJobWith(left[0], Report("first twin"));
         old.ContinueJobWith(left[0], Report("second twin"));
         old.ContinueJobWith(left[1], Report("after a deletion"), JobContinuationOptions.OnlyOnDeletedState);
@@ -93,7 +94,7 @@ public sealed class MovingTests : IDisposable
         await using var sched = await SchedTest.StartAsync(shop, Saturday);
         var move = new moving::HangfireMove(storage, JobsOf(sched), ClientOf(sched));
         Assert.Equal(4, await move.RunAsync(Cancelled));
-        Assert.Equal(left.Order(), move.Left.Order());
+        Assert.Equal(left.Order(), move.Left.Keys.Order());
         using var connection = storage.GetConnection();
         Assert.All(left, id => Assert.Equal(EnqueuedState.StateName, connection.GetStateData(id).Name));
 
@@ -209,6 +210,8 @@ public sealed class MovingTests : IDisposable
         public Task EndTrialAsync(string mail, CancellationToken stop) => Add($"trial of {mail}");
 
         public Task ReportAsync(string mail, CancellationToken stop) => Add($"report to {mail}");
+
+        public void Forget() => _sent.Clear();
 
         private Task Add(string mail)
         {

@@ -1,3 +1,5 @@
+using System.Reflection;
+using System.Reflection.Emit;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -7,7 +9,7 @@ using Xunit;
 
 namespace Sched.Tests.Hosting;
 
-/// <summary>A message arrives whole, or there is an error.</summary>
+/// <summary>The public properties of a message arrive whole, or there is an error.</summary>
 public sealed class PayloadTests
 {
     private readonly JsonSerializerOptions _json = Payloads.NewOptions();
@@ -34,6 +36,32 @@ public sealed class PayloadTests
 
         var sent = Write(new Order { Payment = new Card { Number = 4 } });
         Assert.Equal(4, Assert.IsType<Card>(Read<Order>(sent).Payment).Number);
+    }
+
+    [Fact]
+    public void A_derived_class_needs_a_name_also_if_it_adds_no_property() =>
+        Assert.Throws<NotSupportedException>(() => Write(new List<Booking> { new Reversal() }));
+
+    [Fact]
+    public void A_proxy_arrives_as_its_class()
+    {
+        var proxy = AssemblyBuilder.DefineDynamicAssembly(new AssemblyName("Proxies"), AssemblyBuilderAccess.Run)
+            .DefineDynamicModule("Proxies").DefineType("Proxy", TypeAttributes.Public, typeof(Customer)).CreateType();
+        Assert.Equal("""[{"name":"anna"}]""", Write(new[] { (Customer)Activator.CreateInstance(proxy)! }));
+    }
+
+    [Fact]
+    public void References_are_no_former_names_and_hide_none()
+    {
+        var json = Payloads.NewOptions();
+        json.ReferenceHandler = ReferenceHandler.Preserve;
+        Payloads.Complete(json);
+        var (anna, type) = (new Customer(), json.GetTypeInfo(typeof(List<Customer>)));
+        var sent = Encoding.UTF8.GetString(Payloads.WriteValue(new List<Customer> { anna, anna }, type));
+
+        Assert.Equal(2, Assert.IsType<List<Customer>>(Payloads.ReadValue(JsonElement.Parse(sent), type)).Count);
+        var renamed = JsonElement.Parse(sent.Replace("name", "title", StringComparison.Ordinal));
+        Assert.Throws<JsonException>(() => Payloads.ReadValue(renamed, type));
     }
 
     [Theory]
@@ -64,6 +92,19 @@ public sealed class PayloadTests
 
     private T Read<T>(string payload) =>
         Payloads.Read<T>(JobContext.ForTest(payload: Encoding.UTF8.GetBytes(payload)), _json);
+
+    /// <summary>Public, because a proxy in another assembly derives from it.</summary>
+#pragma warning disable CA1034 // Only these tests use it.
+    public class Customer
+#pragma warning restore CA1034
+    {
+        public string Name { get; set; } = "anna";
+    }
+
+    [JsonDerivedType(typeof(Reversal))]
+    private record Booking;
+
+    private sealed record Reversal : Booking;
 
     private sealed record Move((int X, int Y) To, DayOfWeek Kind);
 
