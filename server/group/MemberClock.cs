@@ -21,22 +21,17 @@ internal sealed class MemberClock(TimeProvider time)
     private readonly Queue<Answer> _answers = new();
 
     /// <summary>
-    /// The member's wall clock minus this node's boot clock, in ticks of Unix time; null when it is unknown. The
-    /// quickest answer is the most precise, because the member read its clock at some moment between question and
-    /// answer.
+    /// The member's wall clock minus this node's boot clock, in ticks of Unix time; null when it is unknown. The member
+    /// has read its clock at some moment between question and answer. This value takes the last moment, so it may be
+    /// too low, but never too high: a slow question must not make a job start early.
     /// </summary>
-    public long? OffsetTicks
-    {
-        get
-        {
-            lock (_answersLock)
-            {
-                var now = time.BootTicks();
-                var known = _answers.Where(answer => now - answer.At < AgeMax && answer.Error <= ErrorMax);
-                return known.MinBy(static answer => answer.Error)?.Offset;
-            }
-        }
-    }
+    public long? OffsetTicks => Known().Max(static answer => (long?)answer.Lowest);
+
+    /// <summary>
+    /// The same for display. It takes the middle of the quickest answer, so a distant member does not seem to be
+    /// behind. It may be too high.
+    /// </summary>
+    public long? LikelyOffsetTicks => Known().MinBy(static answer => answer.Error)?.Offset;
 
     /// <param name="askedAt">When the question was sent, on this node's boot clock, in ticks.</param>
     /// <param name="wallMs">The member's wall clock, in Unix milliseconds.</param>
@@ -44,7 +39,8 @@ internal sealed class MemberClock(TimeProvider time)
     {
         var now = time.BootTicks();
         var error = (now - askedAt) / 2;
-        var answer = new Answer(now, (wallMs * TimeSpan.TicksPerMillisecond) - askedAt - error, error + Slack);
+        var lowest = (wallMs * TimeSpan.TicksPerMillisecond) - now;
+        var answer = new Answer(now, lowest + error, error + Slack, lowest);
         lock (_answersLock)
         {
             // If two answers contradict each other, the clock was set in between.
@@ -61,5 +57,14 @@ internal sealed class MemberClock(TimeProvider time)
         }
     }
 
-    private sealed record Answer(long At, long Offset, long Error);
+    private Answer[] Known()
+    {
+        lock (_answersLock)
+        {
+            var now = time.BootTicks();
+            return [.. _answers.Where(answer => now - answer.At < AgeMax && answer.Error <= ErrorMax)];
+        }
+    }
+
+    private sealed record Answer(long At, long Offset, long Error, long Lowest);
 }

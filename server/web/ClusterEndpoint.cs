@@ -239,7 +239,7 @@ internal sealed partial class ClusterEndpoint(NodeContext node) : ClusterService
             row.SoughtAt.Add(link.SoughtAt.Select(static place => place.Peer.ToString()));
         }
 
-        row.ClockOffsetMs = link.Clock.OffsetTicks is { } offset
+        row.ClockOffsetMs = link.Clock.LikelyOffsetTicks is { } offset
             ? (offset - node.Time.WallOffsetTicks()) / TimeSpan.TicksPerMillisecond
             : 0;
         return row;

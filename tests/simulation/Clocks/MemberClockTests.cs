@@ -13,7 +13,8 @@ public sealed class MemberClockTests
     public MemberClockTests() => _clock = new MemberClock(_time);
 
     /// <summary>The measured difference of the other clock in milliseconds; null if unknown.</summary>
-    private double? AheadMs => (_clock.OffsetTicks - _time.WallOffsetTicks()) / (double)TimeSpan.TicksPerMillisecond;
+    private double? AheadMs =>
+        (_clock.LikelyOffsetTicks - _time.WallOffsetTicks()) / (double)TimeSpan.TicksPerMillisecond;
 
     [Fact]
     public void The_fastest_answer_determines_the_clock()
@@ -23,6 +24,18 @@ public sealed class MemberClockTests
         Exchange(aheadMs: 5_000, toMs: 2, backMs: 2);
         Exchange(aheadMs: 5_000, toMs: 10, backMs: 200);
         Assert.Equal(5_000, AheadMs);
+    }
+
+    [Fact]
+    public void Right_clocks_that_were_asked_slowly_do_not_put_the_time_of_the_group_ahead()
+    {
+        Exchange(aheadMs: 0, toMs: 200, backMs: 3);
+        Exchange(aheadMs: 0, toMs: 100, backMs: 9);
+
+        // The other two members agree with each other, so they outvote this node.
+        var own = _time.WallOffsetTicks();
+        var time = TimeAtStart.Decide([own, _clock.OffsetTicks, _clock.OffsetTicks], log: null);
+        Assert.Equal(-3 * TimeSpan.TicksPerMillisecond, time - own);
     }
 
     [Fact]
