@@ -30,7 +30,10 @@ public sealed partial class BatchStoryTests
         await BatchExamples.SendAsync(jobs, Everybody);
         await sched.AdvanceAsync(TimeSpan.FromMinutes(1));
 
-        Assert.Equal(["anna", "bert", "carl", "report of 3"], Said(sched.Services));
+        // The jobs of a batch run at the same time, so only the report has a fixed place.
+        var said = Said(sched.Services);
+        Assert.Equal(Everybody, said[..^1].Order());
+        Assert.Equal("report of 3", said[^1]);
         var late = await Assert.ThrowsAsync<SchedException>(
             () => crashed.EnqueueAsync(new SendIssue("dora"), "dora", Stop));
         Assert.Equal(SchedReasons.BatchDone, late.Reason);
