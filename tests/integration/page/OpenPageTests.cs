@@ -19,6 +19,7 @@ public sealed class OpenPageTests(GuardedGroup group, Browser browser)
 
         await group.Admin.RevokeTokensAsync("short-stay");
         await window.ArrivesAtAsync("/login");
+        Assert.StartsWith("?to=", new Uri(window.Page.Url).Query, StringComparison.Ordinal);
         await window.Page.GetByLabel("With a token").FillAsync(await group.TokenAsync("again", V1.Right.Operate));
         await window.Page.Keyboard.PressAsync("Enter");
 

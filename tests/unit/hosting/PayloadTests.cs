@@ -28,6 +28,10 @@ public sealed class PayloadTests
     }
 
     [Fact]
+    public void A_value_behind_a_private_setter_is_refused() =>
+        Assert.Throws<NotSupportedException>(() => Write(Sealed.With(5)));
+
+    [Fact]
     public void A_derived_object_is_refused_unless_its_base_class_names_it()
     {
         Assert.Equal("""{"refund":{"cents":7}}""", Write(new Complaint(new Refund())));
@@ -111,6 +115,13 @@ public sealed class PayloadTests
     private sealed class Mail
     {
         public List<string> Copies { get; } = [];
+    }
+
+    private sealed class Sealed
+    {
+        public int Number { get; private set; }
+
+        public static Sealed With(int number) => new() { Number = number };
     }
 
     private record Refund(int Cents = 7);
