@@ -4,7 +4,7 @@ using static Sched.Cli.NumberText;
 
 namespace Sched.Cli;
 
-/// <summary><c>batch open|close|get|list|cancel</c>.</summary>
+/// <summary><c>batch open|close|get|list|cancel|accept</c>.</summary>
 internal static class BatchCommands
 {
     private static readonly Column[] Columns =
@@ -27,12 +27,15 @@ internal static class BatchCommands
             NewChange(
                 new Command("cancel", "Cancels the jobs of a batch. Nothing follows it."),
                 static (client, name, stop) => client.Batches.CancelAsync(name, stop), globals, surroundings),
+            NewChange(
+                new Command("accept", "Treats a failed batch as succeeded, and submits its --on-success job."),
+                static (client, name, stop) => client.Batches.AcceptAsync(name, stop), globals, surroundings),
         };
 
     private static Command NewOpen(GlobalOptions globals, Surroundings surroundings)
     {
         var (success, end) = (
-            NewJob("--on-success", "Job to submit when all jobs of the batch have succeeded, or were run again."),
+            NewJob("--on-success", "Job to submit when all jobs of the batch have succeeded."),
             NewJob("--on-end", "Job to submit when all jobs of the batch have ended, however they did."));
         return NewChange(
             new Command("open", "Opens a batch, or continues the one with this name and the same follow-ups.")
@@ -86,7 +89,7 @@ internal static class BatchCommands
             {
                 session.Printer.Rows(Columns, batches.Select(batch => new[]
                 {
-                    batch.Name, JsonFields.Word(batch.State), Number(batch.Jobs), Number(batch.Live),
+                    batch.Name, StateOf(batch), Number(batch.Jobs), Number(batch.Live),
                     Number(batch.Failed), TimeText.Lately(batch.OpenedAt, now), batch.OpenedBy,
                 }));
             }
@@ -107,11 +110,12 @@ internal static class BatchCommands
         session.Printer.Facts(
             [
                 ("name", batch.Name),
-                ("state", JsonFields.Word(batch.State)),
+                ("state", StateOf(batch)),
                 ("jobs", Number(batch.Jobs)),
                 ("live", Number(batch.Live)),
                 .. batch.Ended.OrderBy(static ended => ended.Key).Select(
                     static ended => (JsonFields.Word(ended.Key).ToLowerInvariant(), Number(ended.Value))),
+                ("rejected", batch.Rejected > 0 ? Number(batch.Rejected) : ""),
                 ("waits for", batch.WaitsFor),
                 ("opened by", batch.OpenedBy),
                 ("opened", TimeText.Show(batch.OpenedAt)),
@@ -129,5 +133,18 @@ internal static class BatchCommands
             session.Printer.Hint("Some jobs have failed. To run them again: " + NextCommand.Write(
                 session.Parsed, "job requeue --failed", globals.Cluster, ("--batch", batch.Name)));
         }
+
+        if (batch is { State: BatchState.Done, Live: 0, HasFailed: true })
+        {
+            session.Printer.Hint(
+                "To treat it as succeeded: " + session.CommandLine(session.Namespace, "batch", "accept", batch.Name));
+        }
     }
+
+    private static string StateOf(BatchInfo batch) => JsonFields.Word(batch.State) + batch switch
+    {
+        { HasFailed: true } => " (failed)",
+        { IsAccepted: true } => " (accepted)",
+        _ => "",
+    };
 }

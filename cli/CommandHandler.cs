@@ -177,6 +177,11 @@ internal sealed class CommandHandler(
             environment[VariableOf(name)] = PlainText.Line(value);
         }
 
+        if (job.BatchName.Length > 0)
+        {
+            environment["SCHED_BATCH"] = job.BatchName;
+        }
+
         if (job.Schedule.Length > 0)
         {
             environment["SCHED_SCHEDULE"] = job.Schedule;

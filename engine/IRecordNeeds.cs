@@ -9,7 +9,7 @@ public interface IRecordNeeds
     /// <summary>Whether the records of each run are needed: the run is live, or it can run again.</summary>
     bool[] AreNeeded(ReadOnlyMemory<long> runs);
 
-    /// <summary>Whether each of these outcomes can still be seen.</summary>
+    /// <summary>Whether each of these finished jobs is retained: see <see cref="JobEngine.Retains"/>.</summary>
     bool[] AreSeen(ReadOnlyMemory<OutcomeRecord> ends);
 
     /// <summary>Whether the jobs of these outcomes were deleted later. Then each has a newer outcome.</summary>

@@ -106,6 +106,15 @@ public static class Limits
     /// <summary>Batches of a namespace that are not done.</summary>
     public const int BatchesPerNamespace = 10_000;
 
+    /// <summary>
+    /// Retained batches of a namespace, at about 800 bytes of memory each. At the limit, a new batch evicts the oldest
+    /// one that can no longer change.
+    /// </summary>
+    public const int BatchesKeptPerNamespace = 1_000_000;
+
+    /// <summary>A batch retains the ID of each of its jobs on disk, outside all quotas.</summary>
+    public const int JobsPerBatch = 10_000_000;
+
     /// <summary>Bytes of the templates of all jobs that follow a job, without and with their payloads.</summary>
     public const int FollowUpPlainBytesMax = 16 * 1024;
 

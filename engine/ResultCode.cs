@@ -137,4 +137,7 @@ public enum ResultCode : byte
 
     /// <summary>A person or another application has set the rules of the queue.</summary>
     NotYourRules = 48,
+
+    /// <summary>The batch has <see cref="Limits.JobsPerBatch"/> jobs.</summary>
+    BatchFull = 49,
 }

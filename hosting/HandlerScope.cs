@@ -25,9 +25,9 @@ internal sealed partial class HandlerScope(
         try
         {
             var services = scope.ServiceProvider;
-            if (job.Schedule.Length > 0)
+            if (job.BatchName.Length > 0)
             {
-                RunBatch.Give(job, services.GetRequiredService<Jobs>().BatchOf(job.Id));
+                RunBatch.Give(job, services.GetRequiredService<Jobs>().BatchOf(job.BatchName));
             }
 
             var hasRun = false;

@@ -24,18 +24,19 @@ public sealed class JobBatch
     /// <typeparam name="T">The message.</typeparam>
     /// <param name="messages">The messages. They are read once, and not kept.</param>
     /// <param name="id">
-    /// Gives each message an id that is always the same, such as an address or a number. A known id adds no second job.
+    /// Gives each message an id that is always the same, such as an address or a number. If the batch has a job
+    /// with this ID, type and queue, that job stays as it is, and the message counts as a duplicate.
     /// </param>
     /// <param name="stop">Stops the call. Some jobs may be submitted all the same.</param>
-    /// <returns>The number of messages.</returns>
+    /// <returns>How many jobs were added, and how many were not.</returns>
     /// <exception cref="SchedException">A job was refused, or no node answered. Others may be submitted.</exception>
-    public async Task<long> EnqueueManyAsync<T>(
+    public async Task<BatchEnqueueResult> EnqueueManyAsync<T>(
         IEnumerable<T> messages, Func<T, string> id, CancellationToken stop = default)
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(messages);
         ArgumentNullException.ThrowIfNull(id);
-        var count = 0L;
+        var (added, duplicates) = (0L, 0L);
         foreach (var some in messages.Chunk(Together))
         {
             var results = await _client.SubmitManyAsync(
@@ -45,10 +46,11 @@ public sealed class JobBatch
                 throw error;
             }
 
-            count += some.Length;
+            var known = results.Count(static result => result.Job is { IsDuplicate: true } or { IsExisting: true });
+            (added, duplicates) = (added + some.Length - known, duplicates + known);
         }
 
-        return count;
+        return new BatchEnqueueResult(added, duplicates);
     }
 
     /// <summary>Submits the job for one message.</summary>
@@ -56,7 +58,7 @@ public sealed class JobBatch
     /// <param name="message">The message.</param>
     /// <param name="id">An id that is always the same for this message.</param>
     /// <param name="stop">Stops waiting for the answer. The job may be submitted all the same.</param>
-    public Task EnqueueAsync<T>(T message, string id, CancellationToken stop = default)
+    public Task<BatchEnqueueResult> EnqueueAsync<T>(T message, string id, CancellationToken stop = default)
         where T : notnull => EnqueueManyAsync([message], _ => id, stop);
 
     /// <summary>Closes the batch: it is done when its last job has ended. Then its follow-ups are submitted.</summary>

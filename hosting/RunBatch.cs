@@ -3,7 +3,7 @@ using Sched.Sdk;
 
 namespace Sched.Hosting;
 
-/// <summary>The batch of a run: jobs that its handler adds.</summary>
+/// <summary>Lets a handler add jobs to its batch.</summary>
 public static class RunBatch
 {
     private static readonly ConditionalWeakTable<JobContext, JobBatch> Batches = [];
@@ -11,13 +11,13 @@ public static class RunBatch
     extension(JobContext job)
     {
         /// <summary>
-        /// The batch of this run. For its schedule the run lasts until all jobs have ended that the handler adds, and
-        /// it has failed if one of them has. The next attempt continues with the same batch, so each job needs an id
-        /// that is always the same. It closes by itself when the handler has succeeded.
+        /// The batch to which the handler can add jobs: the job's own batch, or that of a schedule run. A schedule run
+        /// lasts until all these jobs have finished, and fails if the batch fails. The next attempt continues with the
+        /// same batch, so each job needs an ID that is always the same.
         /// </summary>
-        /// <exception cref="InvalidOperationException">No schedule has started the job.</exception>
+        /// <exception cref="InvalidOperationException">The job is neither in a batch nor a schedule run.</exception>
         public JobBatch Batch => Batches.TryGetValue(job, out var batch) ? batch : throw new InvalidOperationException(
-            $"No schedule has started job '{job.Id}', so it has no batch. Open one: jobs.OpenBatchAsync(name).");
+            $"Job '{job.Id}' is neither in a batch nor a schedule run. Open a batch with jobs.OpenBatchAsync(name).");
     }
 
     internal static void Give(JobContext job, JobBatch batch) => Batches.Add(job, batch);

@@ -87,28 +87,34 @@ internal sealed partial class FollowUps(
     private async Task SubmitAsync(FollowUp owed)
     {
         var job = (await reader.ReadJobsAsync([owed.Seq]))[0];
-        var (space, key, epochUnixMs) = host.Read(engine => (
-            engine.NamespaceName(job.Namespace), engine.HashKey, engine.EpochUnixMs));
-        var isOfBatch = owed.Kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess;
-        var batch = isOfBatch ? host.Read(engine => engine.FindBatch(owed.Seq)) : null;
-        var (ownQueue, facts) = isOfBatch && job.Instant is null
-            ? ("default", [])
-            : await FactsOfEndAsync(job, epochUnixMs);
+        var (space, key, epochUnixMs, batch) = host.Read(engine => (
+            engine.NamespaceName(job.Namespace), engine.HashKey, engine.EpochUnixMs,
+            owed.IsOfBatch ? engine.FindBatch(owed.Seq) : null));
+        var end = batch is { IsOfRun: false } ? default : await reader.ReadOutcomeAsync(job.Seq);
+        var (parent, parentQueue) = batch switch
+        {
+            null => (job.Spec, host.Read(engine => engine.GetQueue(end.Queue).Name)),
+            { FirstJob: 0 } => (job.Spec, "default"),
+            _ => ((await reader.ReadJobsAsync([batch.FirstJob]))[0].Spec, batch.FirstQueue),
+        };
+        var facts = batch is { IsOfRun: false } ? [] : FactsOf(in job, in end, parentQueue, epochUnixMs);
         AddFacts(batch, facts);
-        var next = FollowUpTemplate.Read(owed.Kind is FollowUpKind.OnSuccess or FollowUpKind.OnBatchSuccess
-            ? job.Spec.OnSuccess
-            : job.Spec.OnDead);
-        var (body, parent) = (JobBody.Read(next.Job.Body), JobBody.Read(job.Spec.Body));
-        var queue = next.Queue.Length > 0 ? next.Queue : ownQueue;
+
+        // The parent's queue, fairness key and headers are the defaults. The parent of a batch is its first job.
+        var next = FollowUpTemplate.Read(owed.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead);
+        var body = JobBody.Read(next.Job.Body);
+        var queue = next.Queue.Length > 0 ? next.Queue : parentQueue;
+        var fairnessKey = next.Job.Key.IsEmpty ? parent.Key : next.Job.Key;
+        var headers = Join(JobBody.Read(parent.Body).Headers, body.Headers, facts);
         var bytes = new ArrayBufferWriter<byte>();
-        (body with { Headers = Join(parent.Headers, body.Headers, facts), Owner = parent.Owner }).Write(bytes);
+        (body with { Headers = headers, Owner = JobBody.Read(job.Spec.Body).Owner }).Write(bytes);
         var spec = new NewJob
         {
             Id = JobIds.TextOfFollowUp(key, owed),
             DueMs = next.DueIsDelay ? next.DueMs : Math.Max(0, next.DueMs - epochUnixMs),
             DueIsDelay = next.DueIsDelay,
             Follows = owed,
-            Spec = next.Job with { Body = bytes.WrittenMemory },
+            Spec = next.Job with { Key = fairnessKey, Body = bytes.WrittenMemory },
         };
         spec = spec with { ContentHash = ContentHash.Of(in spec, queue) };
         var applied = await lanes.ProposeAsync(new SubmitJobs(space, [queue], [spec]));
@@ -120,11 +126,9 @@ internal sealed partial class FollowUps(
     }
 
     // What a mail about the job needs: an id alone says nothing to people.
-    private async Task<(string Queue, Dictionary<string, string> Facts)> FactsOfEndAsync(
-        JobRecord parent, long epochUnixMs)
+    private static Dictionary<string, string> FactsOf(
+        in JobRecord parent, in OutcomeRecord end, string queue, long epochUnixMs)
     {
-        var end = await reader.ReadOutcomeAsync(parent.Seq);
-        var queue = host.Read(engine => engine.GetQueue(end.Queue).Name);
         var facts = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["sched-parent"] = IdOf(in parent),
@@ -147,7 +151,7 @@ internal sealed partial class FollowUps(
                 Encoding.UTF8.GetString(Utf8Text.Cut(end.Detail, TextBytesMax).Span);
         }
 
-        return (queue, facts);
+        return facts;
     }
 
     private static void AddFacts(BatchView? batch, Dictionary<string, string> facts)
@@ -160,6 +164,11 @@ internal sealed partial class FollowUps(
             {
                 facts[$"sched-batch-{NameOf((RunState)state).ToLowerInvariant()}"] =
                     count.ToString(CultureInfo.InvariantCulture);
+            }
+
+            if (batch.Rejected > 0)
+            {
+                facts["sched-batch-rejected"] = batch.Rejected.ToString(CultureInfo.InvariantCulture);
             }
         }
     }

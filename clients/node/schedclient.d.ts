@@ -30,6 +30,8 @@ export interface RunningJob {
   /** The same in all attempts. */
   execution_id: string;
   fencing_token: string;
+  /** The batch to which the function can add jobs: the job's own batch, or that of a schedule run. */
+  batch?: string;
   /** Aborted when the job was cancelled, has run for its `max_run`, or belongs to another worker now. */
   signal: AbortSignal;
   /** Keeps a line with the job. `schedctl job log` and the web page show it while the function runs. */
@@ -53,6 +55,12 @@ export class Sched {
 
   /** Submits a job of any type, and returns its id. */
   submit(type: string, payload?: unknown, fields?: JobFields): Promise<string>;
+
+  /** Adds jobs to a batch. If the batch has a job with the same id, type and queue, that job stays as it is. */
+  addToBatch(
+    batch: string,
+    jobs: Iterable<JobFields & { type: string; id: string; payload?: unknown }>,
+  ): Promise<{ added: number; duplicates: number }>;
 
   /** Returns a job with its state. */
   get(id: string): Promise<Record<string, unknown>>;

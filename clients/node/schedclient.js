@@ -20,6 +20,9 @@ const SILENCE_MS = 2_000;
 // A node that gave none is asked last for this long.
 const AVOID_MS = 30_000;
 
+// Sixty jobs of the largest size fit into one request.
+const JOBS_PER_REQUEST = 60;
+
 // How much a job can print, and how much of it goes into one call.
 const OUTPUT_BYTES = 1_000_000;
 const PIECE_BYTES = 60_000;
@@ -90,12 +93,26 @@ export class Sched {
   }
 
   async submit(type, payload = null, fields = {}) {
-    JSON.stringify(payload, refuse);
-
-    // JSON would write null for a Date without a time, and the job would run at once.
-    const due = fields.due instanceof Date ? fields.due.toISOString() : fields.due;
-    const job = { type, payload, ...fields, due, id: fields.id ?? (fields.batch ? undefined : newId()) };
+    const job = checked({ type, payload, ...fields, id: fields.id ?? (fields.batch ? undefined : newId()) });
     return (await this.call("POST", "/v1/jobs", job)).id;
+  }
+
+  /**
+   * Adds jobs to a batch, and returns `{ added, duplicates }`. Each job needs a `type`, and an `id` that is always the
+   * same. If the batch has a job with this id, type and queue, that job stays as it is. Throws a SchedError if a job is
+   * rejected; others may have been added, and repeating the call is safe.
+   */
+  async addToBatch(batch, jobs) {
+    const [counts, all] = [{ added: 0, duplicates: 0 }, Array.from(jobs, (job) => checked({ ...job, batch }))];
+    for (let at = 0; at < all.length; at += JOBS_PER_REQUEST) {
+      const { results } = await this.call("POST", "/v1/jobs:submit", { jobs: all.slice(at, at + JOBS_PER_REQUEST) });
+      for (const { error, submitted } of results) {
+        if (error) throw new SchedError(error.message, error.reason, error.metadata);
+        counts[submitted.duplicate || submitted.existing ? "duplicates" : "added"]++;
+      }
+    }
+
+    return counts;
   }
 
   get(id) {
@@ -302,6 +319,13 @@ class Output {
 }
 
 // JSON would write something else for these without a word.
+function checked(job) {
+  JSON.stringify(job.payload, refuse);
+
+  // JSON would write null for a Date without a time, and the job would run at once.
+  return { ...job, due: job.due instanceof Date ? job.due.toISOString() : job.due };
+}
+
 function refuse(key, value) {
   const given = this[key];
   const isLost = [Date, Map, Set].some((each) => given instanceof each)

@@ -23,6 +23,7 @@ import http.client
 import importlib
 import inspect
 import io
+import itertools
 import json
 import logging
 import os
@@ -55,6 +56,9 @@ SILENCE_SECONDS = 2
 
 # A node that gave none is asked last for this long.
 AVOID_SECONDS = 30
+
+# Sixty jobs of the largest size fit into one request.
+JOBS_PER_REQUEST = 60
 
 # How much a job can print, and how much of it goes into one call.
 OUTPUT_BYTES = 1_000_000
@@ -97,6 +101,7 @@ class Job:
         self.fencing_token = int(taken["fencing_token"])
         self.headers = taken.get("headers", {})
         self.labels = taken.get("labels", {})
+        self.batch = taken.get("batch", "")
         self.schedule = taken.get("schedule", "")
         self.nominal_at = taken.get("nominal_at")
         self._lease = taken["lease"]
@@ -168,12 +173,25 @@ class Sched:
 
     def submit(self, type, payload=None, **fields):
         """Submits a job and returns its id. Each node lists all fields: /v1/openapi.json, JobSpec."""
-        json.dumps(payload, default=_refuse)
-        if getattr(fields.get("due"), "tzinfo", "") is None:
-            raise ValueError("The due time has no time zone. If it is a local time, write due.astimezone().")
         if not fields.get("batch"):
             fields["id"] = fields.get("id") or _new_id()
-        return self.call("POST", "/v1/jobs", {"type": type, "payload": payload, **fields})["id"]
+        return self.call("POST", "/v1/jobs", _checked({"type": type, "payload": payload, **fields}))["id"]
+
+    def add_to_batch(self, batch, jobs):
+        """Adds jobs to a batch, and returns ``{"added": N, "duplicates": N}``.
+
+        :param jobs: Dictionaries with the fields of JobSpec. Each needs a ``type``, and an ``id`` that is always the
+            same. If the batch has a job with this id, type and queue, that job stays as it is.
+        :raises SchedError: A job was rejected. Others may have been added; repeating the call is safe.
+        """
+        counts, jobs = {"added": 0, "duplicates": 0}, iter(jobs)
+        while some := [_checked({**job, "batch": batch}) for job in itertools.islice(jobs, JOBS_PER_REQUEST)]:
+            for result in self.call("POST", "/v1/jobs:submit", {"jobs": some})["results"]:
+                if error := result.get("error"):
+                    raise SchedError(error["message"], error["reason"], error.get("metadata"))
+                is_known = result["submitted"].get("duplicate") or result["submitted"].get("existing")
+                counts["duplicates" if is_known else "added"] += 1
+        return counts
 
     def get(self, id):
         """Returns a job with its state, as a dictionary."""
@@ -483,6 +501,13 @@ def _repeat(sched, leases, worker):
             os._exit(0)  # The input is still open if a function has forked a process.
         for lease in list(leases):
             sched._say_alive(lease)
+
+
+def _checked(job):
+    json.dumps(job.get("payload"), default=_refuse)
+    if getattr(job.get("due"), "tzinfo", "") is None:
+        raise ValueError("The due time has no time zone. If it is a local time, write due.astimezone().")
+    return job
 
 
 def _refuse(value):

@@ -92,6 +92,7 @@ internal sealed class AuditLog(EntryScope entry, RunTable runs, AuditSettings se
         DeleteJobs delete => OfJobs(AuditAction.DeleteJobs, delete.Namespace, delete.Jobs, result),
         StartBulkChange start => new AuditRow(AuditAction.StartBulkChange, start.Namespace, [start.Id]),
         CloseBatch { Cancel: { } cancel } => new AuditRow(AuditAction.StartBulkChange, cancel.Namespace, [cancel.Id]),
+        AcceptBatch accept => new AuditRow(AuditAction.AcceptBatch, accept.Namespace, [accept.Name]),
         StopBulkChange stop => new AuditRow(AuditAction.StopBulkChange, stop.Namespace, [stop.Id]),
         InstallZones install => new AuditRow(AuditAction.InstallZones, "", [install.Version]),
         StepTime or SetTimeBack => new AuditRow(AuditAction.CorrectTime, "", []),
@@ -125,7 +126,7 @@ internal sealed class AuditLog(EntryScope entry, RunTable runs, AuditSettings se
 
     private static bool HasNoSettings(Command command) =>
         command is NoteChange or CreateToken or RevokeTokens or PutSetting or DeleteQueue or DeleteNamespace
-            or QuietTrouble or CloseBatch { Cancel: not null };
+            or QuietTrouble or AcceptBatch or CloseBatch { Cancel: not null };
 
     private bool IsNormalWork => entry.Caller == EntryHeader.LeaderName;
 

@@ -76,6 +76,7 @@ public enum AuditAction : byte
     MakeBackup = 33,
     RefuseTokens = 34,
     FinalizeUpdate = 35,
+    AcceptBatch = 36,
 }
 
 /// <summary>

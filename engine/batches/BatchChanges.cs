@@ -2,14 +2,15 @@ using System.Text;
 
 namespace Sched.Engine;
 
-/// <summary>Commands that open, close and cancel batches.</summary>
+/// <summary>Commands that open, close, cancel and accept batches.</summary>
 internal sealed class BatchChanges(
     EntryScope entry,
     EntryReads reads,
     RunTable runs,
     QueueTable queues,
     BatchTable batches,
-    BulkChanges bulk)
+    BulkChanges bulk,
+    ScheduleTable schedules)
 {
     public Result Open(OpenBatch open)
     {
@@ -32,7 +33,7 @@ internal sealed class BatchChanges(
         }
 
         var name = Encoding.UTF8.GetString(open.Batch.Id.Span);
-        if ((batches.OfRun(open.Run) ?? batches.Find(space.Number, open.Batch.Id.Span)) is { } known)
+        if ((batches.OfRun(open.Run) ?? batches.Index.Find(space.Number, open.Batch.Id.Span)) is { } known)
         {
             var isSame = known.ContentHash == open.Batch.ContentHash
                 && known.Name == name && (known.Run.Exists ? known.Number : 0) == open.Run;
@@ -44,59 +45,19 @@ internal sealed class BatchChanges(
             return Result.Of(ResultCode.BatchDone);
         }
 
-        if (batches.IsFull(space.Number))
+        if (!batches.HasRoom(space.Number))
         {
             return Result.Of(ResultCode.TooManyBatches);
         }
 
-        // From here on the command cannot fail.
-        if (run >= 0)
-        {
-            AddOfRun(new BatchState(open.Run, space.Number, name, open.Batch.ContentHash)
-            {
-                OpenedBy = entry.Caller,
-                OpenedMs = entry.ClockMs,
-            }, in runs.Sides.Peek(run).Terms);
-            return Result.Of(ResultCode.Done, open.Run);
-        }
-
-        var record = new JobRecord
-        {
-            Seq = runs.NextSeq(),
-            Id = open.Batch.Id,
-            Namespace = space.Number,
-            SubmittedMs = entry.ClockMs,
-            Spec = open.Batch.Spec,
-        };
-        reads.Put(in record);
-        batches.Add(new BatchState(record.Seq, space.Number, name, open.Batch.ContentHash)
-        {
-            OpenedBy = entry.Caller,
-            OpenedMs = entry.ClockMs,
-            WantsOnEnd = !open.Batch.Spec.OnDead.IsEmpty,
-            WantsOnSuccess = !open.Batch.Spec.OnSuccess.IsEmpty,
-        });
-        return Result.Of(ResultCode.Done, record.Seq);
-    }
-
-    // The run is the first job. What follows it follows the batch.
-    private void AddOfRun(BatchState batch, in RunTerms terms)
-    {
-        (batch.Members, batch.Run.Exists) = (1, true);
-        (batch.WantsOnEnd, batch.WantsOnSuccess) = (terms.HasOnDead, terms.HasOnSuccess);
-        batches.Add(batch);
+        return run >= 0 ? OpenForRun(open, space, name, in runs.Sides.Peek(run).Terms) : Open(open.Batch, space, name);
     }
 
     public Result Close(CloseBatch close)
     {
-        if (!queues.TryFindNamespace(close.Namespace, out var space))
+        if (Find(close.Namespace, close.Name, out var missing) is not { } batch)
         {
-            return Result.Of(ResultCode.NamespaceNotFound);
-        }
-
-        if (batches.Find(space.Number, Encoding.UTF8.GetBytes(close.Name)) is not { } batch)
-        {
-            return Result.Of(ResultCode.BatchNotFound);
+            return Result.Of(missing);
         }
 
         if (close.Cancel is not { } cancel || batch.Stage == BatchStage.Cancelled)
@@ -105,7 +66,7 @@ internal sealed class BatchChanges(
             return Result.Of(ResultCode.Done, batch.Number);
         }
 
-        if (batch.Stage == BatchStage.Done)
+        if (batch is { IsComplete: true, HasFailed: false })
         {
             return Result.Of(ResultCode.AlreadyFinished, batch.Number);
         }
@@ -118,5 +79,83 @@ internal sealed class BatchChanges(
 
         batches.Cancel(batch);
         return Result.Of(ResultCode.Done, batch.Number);
+    }
+
+    public Result Accept(AcceptBatch accept)
+    {
+        if (Find(accept.Namespace, accept.Name, out var missing) is not { } batch)
+        {
+            return Result.Of(missing);
+        }
+
+        if (batch.IsAccepted || batch is { IsComplete: true, HasFailed: false })
+        {
+            return Result.Of(ResultCode.Duplicate, batch.Number);
+        }
+
+        if (!batch.IsComplete || batch.Run is { Exists: true, State: not RunState.Succeeded })
+        {
+            return Result.Of(ResultCode.WrongState, batch.Number);
+        }
+
+        batches.Accept(batch);
+        schedules.NoteFinishedBatches();
+        return Result.Of(ResultCode.Done, batch.Number);
+    }
+
+    // Opening counts as a submit. The follow-ups are never rejected for a quota, so they take their share now.
+    private Result Open(in NewJob asked, NamespaceState space, string name)
+    {
+        var (onEndBytes, onSuccessBytes) = (asked.Spec.OnDead.Length, asked.Spec.OnSuccess.Length);
+        var room = space.RoomForSubmit(
+            Math.Sign(onEndBytes) + Math.Sign(onSuccessBytes), onEndBytes + onSuccessBytes, entry.SteadyMs);
+        if (room != ResultCode.Done)
+        {
+            return Result.Of(room);
+        }
+
+        // From here on the command cannot fail.
+        space.CountSubmits(entry.SteadyMs);
+        var record = new JobRecord
+        {
+            Seq = runs.NextSeq(),
+            Id = asked.Id,
+            Namespace = space.Number,
+            SubmittedMs = entry.ClockMs,
+            Spec = asked.Spec,
+        };
+        reads.Put(in record);
+        batches.Add(new BatchState(record.Seq, space.Number, name, asked.ContentHash)
+        {
+            OpenedBy = entry.Caller,
+            OpenedMs = entry.ClockMs,
+            OnEnd = BatchFollowUp.Of(onEndBytes > 0, onEndBytes),
+            OnSuccess = BatchFollowUp.Of(onSuccessBytes > 0, onSuccessBytes),
+        });
+        return Result.Of(ResultCode.Done, record.Seq);
+    }
+
+    // The run is the batch's first job, and its follow-ups become those of the batch. Quotas do not apply to it.
+    private Result OpenForRun(OpenBatch open, NamespaceState space, string name, in RunTerms terms)
+    {
+        batches.Add(new BatchState(open.Run, space.Number, name, open.Batch.ContentHash)
+        {
+            OpenedBy = entry.Caller,
+            OpenedMs = entry.ClockMs,
+            FirstJob = open.Run,
+            FirstQueue = queues[terms.Queue].Name,
+            Members = 1,
+            OnEnd = BatchFollowUp.Of(terms.HasOnDead),
+            OnSuccess = BatchFollowUp.Of(terms.HasOnSuccess),
+            Run = new RunOfBatch { Exists = true },
+        });
+        return Result.Of(ResultCode.Done, open.Run);
+    }
+
+    private BatchState? Find(string spaceName, string name, out ResultCode missing)
+    {
+        var hasNamespace = queues.TryFindNamespace(spaceName, out var space);
+        missing = hasNamespace ? ResultCode.BatchNotFound : ResultCode.NamespaceNotFound;
+        return hasNamespace ? batches.Index.Find(space!.Number, Encoding.UTF8.GetBytes(name)) : null;
     }
 }

@@ -2,7 +2,7 @@ using Sched.Wheel;
 
 namespace Sched.Engine;
 
-/// <summary>A batch: its counts, and the jobs that still have to follow.</summary>
+/// <summary>The counts of one batch, and what they imply: whether it has failed, and how long it is retained.</summary>
 internal sealed class BatchState(long number, uint space, string name, ulong contentHash)
 {
     private const int States = (int)RunState.Unknown + 1;
@@ -20,40 +20,113 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     public long AddedMs { get; set; }
     public long DoneMs { get; set; }
 
-    /// <summary>When the last job ended, on the steady clock.</summary>
+    /// <summary>When a job last finished, or the batch was closed, cancelled or accepted. Steady clock.</summary>
     public long EndedMs { get; set; }
 
+    /// <summary>When the last outcome expires that cannot change any more. Steady clock.</summary>
+    public long OutcomesExpireMs { get; set; }
+
+    /// <summary>When the last dead or unknown outcome expires. Steady clock.</summary>
+    public long DeadExpireMs { get; set; }
+
+    /// <summary>The job from which the batch's follow-ups inherit; 0 if the batch is empty.</summary>
+    public long FirstJob { get; set; }
+
+    /// <summary>The queue to which <see cref="FirstJob"/> was submitted.</summary>
+    public string FirstQueue { get; set; } = "";
+
+    /// <summary>The newest job, apart from a schedule run's own job; 0 for none.</summary>
+    public long LastJob { get; set; }
+
+    /// <summary>The number of its jobs, including follow-ups that are owed or were rejected.</summary>
     public long Members { get; set; }
 
-    public long[] Ended { get; init; } = new long[States];
+    /// <summary>Finished jobs by <see cref="RunState"/>.</summary>
+    public long[] Ended { get; set; } = new long[States];
 
-    /// <summary>Whether such a job still has to follow. Each comes once.</summary>
-    public bool WantsOnEnd { get; set; }
+    /// <summary>Cancelled jobs that were dead or unknown before. They do not fail the batch.</summary>
+    public long Dismissed { get; set; }
 
-    public bool WantsOnSuccess { get; set; }
+    /// <summary>Follow-ups of its jobs that could not be submitted.</summary>
+    public long Rejected { get; set; }
 
-    /// <summary>How many ranges of runs it has.</summary>
+    /// <summary>Whether a job has succeeded that is neither a follow-up nor a schedule run's own job.</summary>
+    public bool HasSuccess { get; set; }
+
+    /// <summary>Whether <see cref="AcceptBatch"/> has overruled its failure.</summary>
+    public bool IsAccepted { get; set; }
+
+    /// <summary>How many <see cref="MemberRange"/> rows it has.</summary>
     public int Ranges { get; set; }
+
+    public BatchFollowUp OnEnd;
+    public BatchFollowUp OnSuccess;
 
     /// <summary>The run of a schedule whose batch this is. It has the same number.</summary>
     public RunOfBatch Run;
 
+    /// <summary>Where <see cref="BatchIndex"/> lists the batch. Not part of a snapshot.</summary>
+    public BatchIndex.Listing Listing;
+
     public bool IsOver => Stage is BatchStage.Done or BatchStage.Cancelled;
 
-    public long Live => Members - Ended.Sum();
+    public long Live => Members - Rejected - Ended.Sum();
 
-    public bool HasFailed => Ended[(int)RunState.Dead] + Ended[(int)RunState.Unknown] > 0;
+    /// <summary>A requeued job of a done batch can add jobs, as it could in its first attempt.</summary>
+    public bool TakesJobs => !IsOver || (Stage == BatchStage.Done && Live > 0);
 
-    /// <summary>How the whole work has ended.</summary>
-    public RunState EndOfRun => HasFailed && Run.State is not (RunState.Dead or RunState.Unknown)
-        ? RunState.Dead
-        : Stage == BatchStage.Cancelled && !HasFailed ? RunState.Cancelled
-        : Run.State;
+    public bool IsComplete => Stage == BatchStage.Done && Live == 0;
+
+    public bool IsOwing => OnEnd.Stage == FollowUpStage.Owed || OnSuccess.Stage == FollowUpStage.Owed;
+
+    /// <summary>Whether <see cref="OnSuccess"/> is withheld unless someone requeues, cancels or accepts.</summary>
+    public bool HasFailed => Stage != BatchStage.Cancelled && !IsAccepted
+        && (Unsuccessful > 0 || (IsComplete && LastJob != 0 && !HasSuccess));
+
+    /// <summary>Whether nothing can change it any more.</summary>
+    public bool IsFinal => IsIdle && !HasFailed && Dead == 0;
+
+    /// <summary>When the batch is removed, on the steady clock; 0 for never. It outlives all its jobs.</summary>
+    public long ExpiresMs => !IsIdle ? 0 : Math.Max(
+        EndedMs + ((HasFailed ? Limits.FailureKeptHours : Limits.SuccessKeptHours) * QueueHistory.HourMs),
+        Math.Max(OutcomesExpireMs, Dead > 0 ? DeadExpireMs : 0));
+
+    /// <summary>The outcome of a schedule run together with all the jobs that it added.</summary>
+    public RunState EndOfRun => Run.State switch
+    {
+        RunState.Dead or RunState.Unknown => Run.State,
+        RunState.Succeeded when Stage != BatchStage.Cancelled => HasFailed ? RunState.Dead : RunState.Succeeded,
+        _ when Dead > 0 => RunState.Dead,
+        _ => Stage == BatchStage.Cancelled ? RunState.Cancelled : Run.State,
+    };
+
+    private bool IsIdle => IsOver && Live == 0 && !IsOwing;
+
+    private long Dead => Ended[(int)RunState.Dead] + Ended[(int)RunState.Unknown];
+
+    private long Unsuccessful =>
+        Dead + Ended[(int)RunState.Expired] + Ended[(int)RunState.Cancelled] - Dismissed + Rejected;
+
+    public ref BatchFollowUp FollowUpOf(FollowUpKind kind) =>
+        ref kind == FollowUpKind.OnBatchEnd ? ref OnEnd : ref OnSuccess;
 
     public void Count(RunState state, int change)
     {
         Ended[(int)state] += change;
         Invariant.Holds(Ended[(int)state] >= 0);
+    }
+
+    /// <summary>Returns the batch in a form that later commands do not change.</summary>
+    public BatchState Freeze()
+    {
+        if (IsFinal)
+        {
+            return this;
+        }
+
+        var copy = (BatchState)MemberwiseClone();
+        copy.Ended = [.. Ended];
+        return copy;
     }
 
     public BatchView View() => new(number, space, name)
@@ -64,8 +137,13 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
         OpenedMs = OpenedMs,
         AddedMs = AddedMs,
         DoneMs = DoneMs,
-        WantsOnSuccess = WantsOnSuccess,
+        FirstJob = FirstJob,
+        FirstQueue = FirstQueue,
+        HasFailed = HasFailed,
+        IsAccepted = IsAccepted,
         Members = Members,
         Ended = [.. Ended],
+        Rejected = Rejected,
+        Unsuccessful = Unsuccessful,
     };
 }

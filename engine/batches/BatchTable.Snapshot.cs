@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Sched.Engine;
 
 /// <summary>Batches in a snapshot.</summary>
@@ -7,20 +5,21 @@ internal sealed partial class BatchTable : ISnapshotPart
 {
     public void PassFields(ref SnapshotFields fields)
     {
-        fields.PassAll([.. _batches.Values], new BatchState(0, 0, "", 0), PassBatch, Restore);
-        fields.Pass(_ranges);
-        _forgottenRanges = fields.Pass(_forgottenRanges);
-        fields.Pass(_failed);
-        fields.PassAll(
-            _followUps, default, static (ref fields, owed) => (fields.Pass(owed.Batch), fields.Pass(owed.Kind)),
-            owed => _followUps.Add(owed));
+        fields.PassLater(
+            Index.All.Select(static batch => batch.Freeze()), new BatchState(0, 0, "", 0), PassBatch, Restore);
+        Members.PassFields(ref fields);
     }
 
     private void Restore(BatchState batch)
     {
-        _batches.Add(batch.Number, batch);
-        _byName[KeyOf(batch.Namespace, Encoding.UTF8.GetBytes(batch.Name))] = batch;
-        _records.Set(batch.Number);
+        Index.Add(batch);
+        foreach (var kind in (ReadOnlySpan<FollowUpKind>)[FollowUpKind.OnBatchEnd, FollowUpKind.OnBatchSuccess])
+        {
+            if (batch.FollowUpOf(kind).Stage == FollowUpStage.Owed)
+            {
+                _owed.Add((batch.Number, kind));
+            }
+        }
     }
 
     // An initializer runs in the order of its lines, which is the order of the bytes.
@@ -36,11 +35,20 @@ internal sealed partial class BatchTable : ISnapshotPart
         AddedMs = fields.Pass(batch.AddedMs),
         DoneMs = fields.Pass(batch.DoneMs),
         EndedMs = fields.Pass(batch.EndedMs),
+        OutcomesExpireMs = fields.Pass(batch.OutcomesExpireMs),
+        DeadExpireMs = fields.Pass(batch.DeadExpireMs),
+        FirstJob = fields.Pass(batch.FirstJob),
+        FirstQueue = fields.Pass(batch.FirstQueue),
+        LastJob = fields.Pass(batch.LastJob),
         Members = fields.Pass(batch.Members),
         Ended = fields.Pass(batch.Ended),
-        WantsOnEnd = fields.Pass(batch.WantsOnEnd),
-        WantsOnSuccess = fields.Pass(batch.WantsOnSuccess),
+        Dismissed = fields.Pass(batch.Dismissed),
+        Rejected = fields.Pass(batch.Rejected),
+        HasSuccess = fields.Pass(batch.HasSuccess),
+        IsAccepted = fields.Pass(batch.IsAccepted),
         Ranges = fields.Pass(batch.Ranges),
+        OnEnd = fields.PassRow(batch.OnEnd),
+        OnSuccess = fields.PassRow(batch.OnSuccess),
         Run = fields.PassRow(batch.Run),
     };
 }

@@ -22,19 +22,34 @@ public sealed record BatchView(long Number, uint Namespace, string Name)
     /// <summary>When all jobs had ended for the first time; 0 if they have not.</summary>
     public long DoneMs { get; init; }
 
-    /// <summary>Whether a job is still to come when all jobs have succeeded.</summary>
-    public bool WantsOnSuccess { get; init; }
+    /// <summary>The job from which its follow-ups inherit; 0 if the batch is empty.</summary>
+    public long FirstJob { get; init; }
 
-    /// <summary>The number of its jobs.</summary>
+    /// <summary>The queue to which <see cref="FirstJob"/> was submitted.</summary>
+    public string FirstQueue { get; init; } = "";
+
+    /// <summary>Whether <c>on_success</c> is withheld unless someone requeues, cancels or accepts.</summary>
+    public bool HasFailed { get; init; }
+
+    /// <summary>Whether <see cref="AcceptBatch"/> has overruled its failure.</summary>
+    public bool IsAccepted { get; init; }
+
+    /// <summary>The number of its jobs, including follow-ups that are owed or were rejected.</summary>
     public long Members { get; init; }
 
     /// <summary>The number of its jobs by their end, at the position of each <see cref="RunState"/>.</summary>
     public required IReadOnlyList<long> Ended { get; init; }
 
-    public long Live => Members - Ended.Sum();
+    /// <summary>Follow-ups of its jobs that could not be submitted.</summary>
+    public long Rejected { get; init; }
 
-    /// <summary>Jobs that have failed for good, and can run again.</summary>
-    public long Failed => Ended[(int)RunState.Dead] + Ended[(int)RunState.Unknown];
+    /// <summary>Jobs that are dead, unknown, expired or rejected, or were cancelled before they finished.</summary>
+    public long Unsuccessful { get; init; }
+
+    public long Live => Members - Rejected - Ended.Sum();
+
+    /// <summary>Jobs that are dead or unknown.</summary>
+    public long Dead => Ended[(int)RunState.Dead] + Ended[(int)RunState.Unknown];
 }
 
 public enum BatchStage : byte
@@ -45,7 +60,7 @@ public enum BatchStage : byte
     /// <summary>It is done when its last job has ended. Until then jobs can still be added.</summary>
     Closed = 2,
 
-    /// <summary>All jobs had ended. There can be no new ones, but failed ones may run again.</summary>
+    /// <summary>All jobs have finished once. Jobs can be added only while a requeued job is unfinished.</summary>
     Done = 3,
 
     /// <summary>Its jobs are cancelled, and nothing follows.</summary>

@@ -7,6 +7,9 @@ internal struct MemberRange : IRow
     public long Batch;
     public int Count;
 
+    /// <summary>Whether they are follow-ups of other jobs of the batch.</summary>
+    public bool IsFollowUp;
+
     public readonly bool Has(long seq) => seq >= First && seq < First + Count;
 
     public void PassFields<TFields>(ref TFields fields)
@@ -15,5 +18,6 @@ internal struct MemberRange : IRow
         fields.Pass(ref First);
         fields.Pass(ref Batch);
         fields.Pass(ref Count);
+        fields.Pass(ref IsFollowUp);
     }
 }

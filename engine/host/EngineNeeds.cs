@@ -22,7 +22,7 @@ public sealed class EngineNeeds(EngineHost host) : IRecordNeeds
         var seen = new bool[ends.Length];
         for (var i = 0; i < seen.Length; i++)
         {
-            seen[i] = engine.Exists(in ends.Span[i]);
+            seen[i] = engine.Retains(in ends.Span[i]);
         }
 
         return seen;

@@ -97,7 +97,7 @@ internal sealed class QueueCommands(
     }
 
     /// <summary>
-    /// If there are more queues than one log entry may delete, the answer is <see cref="ResultCode.Partial"/>, and the
+    /// If one log entry cannot delete all queues and batches, the answer is <see cref="ResultCode.Partial"/>, and the
     /// same command continues.
     /// </summary>
     public Result Delete(DeleteNamespace delete)
@@ -107,8 +107,9 @@ internal sealed class QueueCommands(
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
+        var hasBatches = batches.Index.CountUnfinished(space.Number) > 0 || batches.Index.IsOwing(space.Number);
         if (space.LiveJobs + space.FollowUps > 0 || space.Schedules > 0 || space.Sessions > 0
-            || (!delete.EndsBatches && batches.IsBusy(space.Number)) || space.Name == JobEngine.DefaultNamespace)
+            || (hasBatches && !delete.EndsBatches) || space.Name == JobEngine.DefaultNamespace)
         {
             return Result.Of(ResultCode.NotEmpty);
         }
@@ -124,9 +125,13 @@ internal sealed class QueueCommands(
             Invariant.Holds(code == ResultCode.Done);
         }
 
+        if (!batches.TryRemoveAll(space.Number))
+        {
+            return Result.Of(ResultCode.Partial);
+        }
+
         bulk.ForgetAll(space.Name);
         builds.ForgetAll(space.Name);
-        batches.ForgetAll(space.Number);
         tokens.Revoke(delete.Tokens);
         if (delete.Setting is { } setting)
         {

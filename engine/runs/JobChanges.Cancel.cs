@@ -27,7 +27,7 @@ internal sealed partial class JobChanges
     {
         // The jobs that a run has added belong to its work.
         var batch = history.Batches.OfRun(seq);
-        var hasMore = batch is { IsOver: false };
+        var hasMore = batch is { TakesJobs: true };
         if (hasMore)
         {
             history.Cancel(batch!, isForced);

@@ -43,10 +43,10 @@ internal sealed partial class RunHistory
     }
 
     /// <summary>Takes a follow-up off the list; false if it is not there.</summary>
-    public bool CancelFollowUp(in FollowUp followUp)
+    public bool TakeFollowUp(in FollowUp followUp)
     {
         var (seq, number, kind) = followUp;
-        if (kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess)
+        if (followUp.IsOfBatch)
         {
             return batches.TakeFollowUp(seq, kind);
         }
@@ -93,6 +93,10 @@ internal sealed partial class RunHistory
         queues.CountFollowUp(queue, 1);
         entry.ToggleFact(HashOf(in followUp));
         entry.Effects.FollowUps.Add(followUp);
+        if (batches.BatchOf(followUp.Seq) is { } batch)
+        {
+            batches.Expect(batch);
+        }
     }
 
     private static ulong HashOf(in FollowUp followUp) =>

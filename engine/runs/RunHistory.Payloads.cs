@@ -32,7 +32,7 @@ internal sealed partial class RunHistory
     /// </summary>
     public bool NeedsJob(long seq) =>
         runs.Live.TestFromAnyThread(seq) || _deadPayloads.TestFromAnyThread(seq)
-        || _pinnedRecords.TestFromAnyThread(seq) || batches.NeedsRecord(seq);
+        || _pinnedRecords.TestFromAnyThread(seq) || batches.Index.ContainsFromAnyThread(seq);
 
     public bool HasDeadPayload(long seq) => seq is > 0 and <= Ticket.SeqMax && _deadPayloads[seq];
 

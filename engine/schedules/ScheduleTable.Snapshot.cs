@@ -28,9 +28,9 @@ internal sealed partial class ScheduleTable : ISnapshotPart
         }
 
         // A check keeps no schedules.
-        foreach (var batch in fields is { IsReading: true, IsCheck: false } ? history.Batches.OfCountedRuns : [])
+        foreach (var batch in fields is { IsReading: true, IsCheck: false } ? history.Batches.Index.All : [])
         {
-            AddRun(batch.Run.Schedule, batch.Number);
+            AddRun(batch.Run.IsCounted ? batch.Run.Schedule : 0, batch.Number);
         }
     }
 

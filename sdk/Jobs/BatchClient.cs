@@ -21,12 +21,14 @@ public sealed class BatchClient
     /// <summary>Opens a batch, or continues the batch of this name, if the same follows it.</summary>
     /// <param name="name">1 to 100 characters.</param>
     /// <param name="onSuccess">
-    /// Is submitted when the batch is done, and no job of it is <see cref="JobState.Dead"/> or
-    /// <see cref="JobState.Unknown"/>. If some are, it comes when they have been run again or cancelled. Default: none.
+    /// Is submitted when the batch is done and has not failed (<see cref="BatchInfo.HasFailed"/>). Its queue, fairness
+    /// key and headers default to those of the batch's first job. Default: none.
     /// </param>
     /// <param name="onEnd">Is submitted when the batch is done, however its jobs have ended. Default: none.</param>
     /// <param name="cancellationToken">Stops the call. The batch may be opened all the same.</param>
-    /// <exception cref="SchedException"><see cref="SchedReasons.BatchExists"/>.</exception>
+    /// <exception cref="SchedException">
+    /// <see cref="SchedReasons.BatchExists"/>; <see cref="SchedReasons.Quota"/>, because the follow-ups count as jobs.
+    /// </exception>
     public Task<BatchInfo> OpenAsync(
         string name,
         JobRequest? onSuccess = null,
@@ -75,6 +77,26 @@ public sealed class BatchClient
         var request = new V1.CancelBatchRequest { Namespace = _namespace, Name = name };
         return _core.CallAsync(
             (invoker, options) => new V1Jobs(invoker).CancelBatchAsync(request, options),
+            static batch => new BatchInfo(batch),
+            cancellationToken);
+    }
+
+    /// <summary>
+    /// Treats a failed batch as succeeded: its <c>onSuccess</c> job is submitted, once, and its alert resolves. Does
+    /// nothing if the batch has succeeded.
+    /// </summary>
+    /// <param name="name">The batch.</param>
+    /// <param name="cancellationToken">Stops the call. The batch may be accepted all the same.</param>
+    /// <exception cref="SchedException">
+    /// <see cref="SchedReasons.BatchNotFound"/>; <see cref="SchedReasons.WrongState"/> if the batch is open or
+    /// cancelled, has unfinished jobs, or belongs to a schedule run whose own job has not succeeded.
+    /// </exception>
+    public Task<BatchInfo> AcceptAsync(string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var request = new V1.AcceptBatchRequest { Namespace = _namespace, Name = name };
+        return _core.CallAsync(
+            (invoker, options) => new V1Jobs(invoker).AcceptBatchAsync(request, options),
             static batch => new BatchInfo(batch),
             cancellationToken);
     }

@@ -13,7 +13,7 @@ public sealed class BatchInfo(V1.Batch message)
     /// <summary>Whether more jobs are to come, or all have ended.</summary>
     public BatchState State => (BatchState)Message.State;
 
-    /// <summary>The number of its jobs.</summary>
+    /// <summary>The number of its jobs, including their follow-ups.</summary>
     public long Jobs => Message.Jobs;
 
     /// <summary>The number of jobs that wait or run.</summary>
@@ -25,6 +25,18 @@ public sealed class BatchInfo(V1.Batch message)
 
     /// <summary>The number of jobs that have failed for good. They can be run again.</summary>
     public long Failed => Ended.GetValueOrDefault(JobState.Dead) + Ended.GetValueOrDefault(JobState.Unknown);
+
+    /// <summary>The number of follow-ups of its jobs that could not be submitted.</summary>
+    public long Rejected => Message.Rejected;
+
+    /// <summary>
+    /// Whether the batch's <c>onSuccess</c> job is withheld: a job is dead, unknown or expired, was cancelled before it
+    /// finished or was rejected, or no job has succeeded. See <see cref="BatchClient.AcceptAsync"/>.
+    /// </summary>
+    public bool HasFailed => Message.Failed;
+
+    /// <summary>Whether <see cref="BatchClient.AcceptAsync"/> has overruled a failure.</summary>
+    public bool IsAccepted => Message.Accepted;
 
     /// <summary>Who opened it: the token's name, the name of its client, and the address.</summary>
     public string OpenedBy => Message.OpenedBy;
@@ -53,7 +65,7 @@ public enum BatchState
     /// <summary>It is done when its last job has ended. Until then jobs can still be added.</summary>
     Closed = 2,
 
-    /// <summary>All jobs had ended. It takes no new ones, but failed ones can be run again.</summary>
+    /// <summary>All jobs have finished once. Jobs can be added only while a requeued job is unfinished.</summary>
     Done = 3,
 
     /// <summary>Its jobs are cancelled, and nothing follows.</summary>

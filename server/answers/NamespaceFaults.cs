@@ -26,8 +26,9 @@ internal sealed class NamespaceFaults(string space, Func<NamespaceLimits> readLi
         ResultCode.QueueQuota => Quota(
             "queues", "queues (a deleted one counts until its jobs are forgotten, at least an hour)", MayHave.Queues),
         ResultCode.ScheduleQuota => Quota("schedules", "schedules", MayHave.Schedules),
-        ResultCode.JobQuota => Quota("jobs", "jobs that have not ended", MayHave.Jobs),
-        ResultCode.PayloadQuota => Quota("bytes", "bytes of jobs that have not ended", MayHave.PayloadBytes),
+        ResultCode.JobQuota => Quota("jobs", "jobs that are unfinished or will follow a batch", MayHave.Jobs),
+        ResultCode.PayloadQuota => Quota(
+            "bytes", "bytes of jobs that are unfinished or will follow a batch", MayHave.PayloadBytes),
         ResultCode.SubmitQuota => Quota("submits", "submitted jobs per second", MayHave.SubmitsPerSecond),
         _ => Faults.Of(code, what),
     };

@@ -34,6 +34,7 @@ internal sealed partial class JobEndpoint
             };
             var requests = new JobRequests(await node.EpochUnixMsAsync(context.CancellationToken), caller, space);
             ThrowIf(requests.Read(job, "batch", out var spec));
+            ThrowIf(await _lookup.RefusalOfBatchAsync(space, request.Name, context.CancellationToken));
             var opened = await ChangeBatchAsync(
                 new OpenBatch(space, spec with { Queue = 0 }), space, request.Name, context);
             ThrowIf(Look(space, request.Name) is { } batch && !await MayUseAsync(batch, space, caller)
@@ -60,6 +61,15 @@ internal sealed partial class JobEndpoint
             var cancel = Engine.StartBulkChange.CancelOf(space, batch);
             return await ChangeBatchAsync(
                 new CloseBatch(space, request.Name) { Cancel = cancel }, space, request.Name, context);
+        });
+
+    public override Task<Batch> AcceptBatch(AcceptBatchRequest request, ServerCallContext context) =>
+        node.Scheduler.RunAsync(async () =>
+        {
+            var space = Requested.Namespace(request.Namespace);
+            await node.Shell.BarrierAsync(context.CancellationToken);
+            await FindBatchAsync(space, request.Name, Caller.Of(context));
+            return await ChangeBatchAsync(new AcceptBatch(space, request.Name), space, request.Name, context);
         });
 
     public override Task<Batch> GetBatch(GetBatchRequest request, ServerCallContext context) =>
@@ -101,9 +111,15 @@ internal sealed partial class JobEndpoint
         ThrowIf(applied.Result.Code switch
         {
             ResultCode.Duplicate => null,
-            ResultCode.NamespaceNotFound => Faults.Of(ResultCode.NamespaceNotFound, space),
             ResultCode.AlreadyFinished => NothingToCancel(name),
-            var code => Faults.Of(code, name),
+            ResultCode.WrongState => CannotAccept(name, Look(space, name) switch
+            {
+                { Stage: BatchStage.Cancelled } => "it was cancelled",
+                { Stage: BatchStage.Open, IsOfRun: false } => "it is open. Close it first",
+                { Live: > 0 and var live } => $"{live:N0} of its jobs have not finished. Wait for them, or cancel them",
+                _ => "the job of its schedule run has not succeeded. Requeue that job, or trigger the schedule",
+            }),
+            var code => node.FaultsOf(space).Of(code, name, ""),
         });
         var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
         return node.Host.Read(engine => engine.FindBatch(applied.Result.Number)) is { } batch
@@ -119,8 +135,11 @@ internal sealed partial class JobEndpoint
     {
         foreach (var name in names.Where(static name => name.Length > 0).Distinct())
         {
+            // Any job of a batch can add to it, and a worker can get any job of its namespace.
             var batch = Look(space, name) ?? await OpenOfRunAsync(space, name, caller, token);
-            ThrowIf(batch is not null && !await MayUseAsync(batch, space, caller) ? BatchNotFound(name) : null);
+            var mayAdd = batch is null || caller.Holder.May(Right.Work, space)
+                || await MayUseAsync(batch, space, caller);
+            ThrowIf(mayAdd ? null : BatchNotFound(name));
         }
     }
 
@@ -131,9 +150,11 @@ internal sealed partial class JobEndpoint
         var run = await _lookup.FindRecordAsync(space, name);
         if (run.Instant is not null)
         {
+            ThrowIf(await _lookup.RefusalOfBatchAsync(space, name, token));
             var batch = new NewJob { Id = Encoding.UTF8.GetBytes(name) };
             var opening = await node.Shell.ProposeAsync(caller.Text, new OpenBatch(space, batch) { Run = run.Seq });
-            ThrowIf(opening.Result.Code == ResultCode.BatchDone ? Faults.Of(ResultCode.BatchDone, name) : null);
+            var code = opening.Result.Code;
+            ThrowIf(code is ResultCode.BatchDone or ResultCode.TooManyBatches ? Faults.Of(code, name) : null);
         }
 
         return Look(space, name);
@@ -170,6 +191,9 @@ internal sealed partial class JobEndpoint
             batch.Ended.Index().Where(static ended => ended.Item > 0)
                 .Select(static ended => new StateCount { State = (JobState)ended.Index, Count = ended.Item }),
         },
+        Rejected = batch.Rejected,
+        Failed = batch.HasFailed,
+        Accepted = batch.IsAccepted,
         OpenedBy = batch.OpenedBy,
         OpenedAt = Times.ToTimestamp(epochUnixMs, batch.OpenedMs),
         LastAddedAt = batch.AddedMs == 0 ? null : Times.ToTimestamp(epochUnixMs, batch.AddedMs),
@@ -180,8 +204,7 @@ internal sealed partial class JobEndpoint
             { Stage: BatchStage.Open, Live: 0, Members: > 0 } =>
                 "All its jobs have ended. Nothing follows before it is closed.",
             { Stage: BatchStage.Open } => "It is open: more jobs can come.",
-            { Stage: BatchStage.Done, WantsOnSuccess: true } =>
-                "Its job after success comes when the failed ones have succeeded, or are cancelled.",
+            { HasFailed: true } => $"It has failed: {BatchFailure.Describe(batch)}. {BatchFailure.Remedy(batch)}",
             _ => "",
         },
     };

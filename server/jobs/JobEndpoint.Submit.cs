@@ -194,8 +194,13 @@ internal sealed partial class JobEndpoint
         var known = knownJobs.GetValueOrDefault(position);
         var answer = applied.Result.Items[position];
         var id = known.Seq > 0 ? JobMessages.IdOf(known) : JobRequests.IdOf(job);
-        var about = answer.Code is ResultCode.BatchNotFound or ResultCode.BatchDone ? job.Batch : id;
-        fault = faults.Of(answer.Code, about, Requested.Queue(job.Queue));
+        fault = answer.Code switch
+        {
+            ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
+                Faults.Of(answer.Code, job.Batch),
+            ResultCode.JobIdReused when job.Batch.Length > 0 => BatchJobIdReused(id),
+            _ => faults.Of(answer.Code, id, Requested.Queue(job.Queue)),
+        };
         if (fault is not null)
         {
             return null;

@@ -21,6 +21,10 @@ internal sealed class JobLookup(ILeader node)
     private readonly JobReason _reason = new(node);
     private readonly JobOrigin _origin = new(node);
 
+    // A job that is submitted to an opened backup would vanish with its folder.
+    private Fault? Refusal =>
+        node.Settings.IsDev && node.Host.Read(static engine => engine.IsHeld) ? Faults.HeldForGood() : node.Refusal;
+
     public async Task<Job?> FindAsync(string space, string id, long epochUnixMs, Caller caller)
     {
         var job = await FindRecordAsync(space, id);
@@ -121,11 +125,7 @@ internal sealed class JobLookup(ILeader node)
             }
         }
 
-        // A job that is submitted to an opened backup would vanish with its folder.
-        var outside = node.Settings.IsDev && node.Host.Read(static engine => engine.IsHeld)
-            ? Faults.HeldForGood()
-            : null;
-        if ((outside ?? node.Refusal) is not { } refusal)
+        if (Refusal is not { } refusal)
         {
             return refusals;
         }
@@ -138,6 +138,19 @@ internal sealed class JobLookup(ILeader node)
         }
 
         return refusals;
+    }
+
+    /// <summary>The same for opening a batch, which stores its follow-ups.</summary>
+    public async Task<Fault?> RefusalOfBatchAsync(string space, string name, CancellationToken token)
+    {
+        if (Refusal is not { } refusal)
+        {
+            return null;
+        }
+
+        await node.Shell.BarrierAsync(token);
+        var (number, _) = FindNamespace(space);
+        return node.Host.Read(engine => engine.FindBatch(number, name)) is null ? refusal : null;
     }
 
     /// <summary>

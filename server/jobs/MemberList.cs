@@ -12,8 +12,8 @@ internal sealed class MemberList(EngineHost host, JobCondition condition, bool i
         var next = host.Read(engine =>
         {
             var after = Math.Max(place.First, condition.FirstSeq - 1);
-            var isFailed = !isLive && condition.IsOfDead;
-            var left = engine.ListMembers(condition.Batch!.Value, after, isFailed, runsMax, members);
+            var isDead = !isLive && condition.IsOfDead;
+            var left = engine.ListMembers(condition.Batch!.Value, after, isDead, runsMax, members);
             members.RemoveAll(seq => engine.IsLive(seq) != isLive || seq > condition.LastSeq);
             return left;
         });

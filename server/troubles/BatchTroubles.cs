@@ -15,7 +15,7 @@ internal sealed class BatchTroubles(ILeader node)
     public async Task<IEnumerable<FoundTrouble>> FindAsync()
     {
         var (batches, refused, steadyMs) = node.Host.Read(static engine => (
-            engine.ListWorryingBatches(), engine.RefusedFollowUps, engine.SteadyMs));
+            engine.ListOpenOrFailedBatches(), engine.RefusedFollowUps, engine.SteadyMs));
         var found = batches.SelectMany(Of).ToList();
         foreach (var each in refused.Where(each => steadyMs - each.AtMs < RefusalShown.TotalMilliseconds))
         {
@@ -37,9 +37,14 @@ internal sealed class BatchTroubles(ILeader node)
             };
         }
 
-        if (batch.Failed > 0)
+        if (batch.HasFailed)
         {
-            yield return new FoundTrouble(new TroubleKey(space, BatchFailed, batch.Name), batch.Failed);
+            // The count is that of the jobs that can be requeued.
+            yield return new FoundTrouble(new TroubleKey(space, BatchFailed, batch.Name), batch.Dead)
+            {
+                Explain = () => Task.FromResult(
+                    new Cause($"{BatchFailure.Describe(batch)}. {BatchFailure.Remedy(batch)}")),
+            };
         }
     }
 
@@ -47,8 +52,7 @@ internal sealed class BatchTroubles(ILeader node)
     {
         var job = (await node.Readers.ReadJobsAsync([refused.FollowUp.Seq]))[0];
         var (space, id) = (NameOf(job.Namespace), JobMessages.IdOf(in job));
-        var isSuccess = refused.FollowUp.Kind is FollowUpKind.OnSuccess or FollowUpKind.OnBatchSuccess;
-        var template = isSuccess ? job.Spec.OnSuccess : job.Spec.OnDead;
+        var template = refused.FollowUp.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead;
         var queue = template.IsEmpty ? "" : FollowUpTemplate.Read(template).Queue;
         return new FoundTrouble(new TroubleKey(space, FollowUpRefused, id), 0)
         {

@@ -107,9 +107,11 @@ internal sealed class TroubleText(RelativeTimes times)
                 "Its jobs run as always, but nothing follows them before it is closed.",
                 CommandText.Of(space, "batch close", what)),
             BatchFailed => (
-                $"{Jobs(trouble.Count)} failed in batch '{what}'.",
-                "They are kept. If they succeed now, or are cancelled, the batch has succeeded.",
-                WithOption(space, "job requeue --failed", "--batch", what)),
+                $"Batch '{what}' has failed: {trouble.Cause}",
+                "Its on_success job is withheld until then.",
+                trouble.Count > 0
+                    ? WithOption(space, "job requeue --failed", "--batch", what)
+                    : CommandText.Of(space, "batch accept", what)),
             FollowUpRefused => (
                 $"The job that should follow '{what}' was refused: {trouble.Cause}",
                 "It is not tried again.",

@@ -163,6 +163,7 @@ internal sealed class JobTake(ILeader node, int max) : IWorkerSink
             FencingToken = lease.Token.Value,
             Key = System.Text.Encoding.UTF8.GetString(job.Spec.Key.Span),
             Cancelling = run.IsCancelling,
+            Batch = job.Instant is null ? delivered.Batch : JobMessages.IdOf(job),
         };
         foreach (var (name, value) in body.Headers)
         {

@@ -7,7 +7,7 @@ namespace Sched.Tests.Model;
 /// What people have changed is written down: settings if they differ afterwards, and jobs that were changed by their
 /// ids. The same change of more jobs within a minute joins the first.
 /// </summary>
-internal sealed class AuditRules(ModelState state)
+internal sealed class AuditRules(ModelState state, BulkRules bulk)
 {
     private const int RowsCompared = 5;
 
@@ -16,8 +16,6 @@ internal sealed class AuditRules(ModelState state)
 
     // The last rules that were put, because the model has them only with their defaults.
     private readonly Dictionary<(string Space, string Name), string> _rules = [];
-    private readonly HashSet<(string Space, string Id)> _runningChanges = [];
-    private readonly Dictionary<long, (string Space, string Id)> _changes = [];
 
     /// <summary>The settings that the command may change; null if it changes none.</summary>
     public string? Look(Command command) => command switch
@@ -27,8 +25,8 @@ internal sealed class AuditRules(ModelState state)
             : "none",
         PutQueue put => OfQueue(put.Namespace, put.Name),
         PauseQueue pause => OfQueue(pause.Namespace, pause.Name),
-        StartBulkChange start => OfChange(start.Namespace, start.Id),
-        StopBulkChange stop => OfChange(stop.Namespace, stop.Id),
+        StartBulkChange start => bulk.Describe(start.Namespace, start.Id),
+        StopBulkChange stop => bulk.Describe(stop.Namespace, stop.Id),
         InstallZones => $"{state.Zones.Count}",
         StepTime or SetTimeBack => $"{state.SteppedMs}",
         _ => null,
@@ -41,10 +39,10 @@ internal sealed class AuditRules(ModelState state)
             return;
         }
 
-        Remember(command, result);
+        Remember(command);
         var ids = ChangedIds(command, result);
         var isNoted = command is NoteChange or CreateToken or RevokeTokens or PutSetting or DeleteQueue
-            or DeleteNamespace or QuietTrouble or CloseBatch { Cancel: not null };
+            or DeleteNamespace or QuietTrouble or AcceptBatch or CloseBatch { Cancel: not null };
         if (command is CreateToken { OpenedBy: not null } login && IsRepeated(caller, login.Name))
         {
             return;
@@ -90,7 +88,7 @@ internal sealed class AuditRules(ModelState state)
         return false;
     }
 
-    private void Remember(Command command, Result result)
+    private void Remember(Command command)
     {
         switch (command)
         {
@@ -100,16 +98,6 @@ internal sealed class AuditRules(ModelState state)
             case PutQueue { Application: 0 } put:
                 var defaults = put.Defaults with { Delivery = Delivery.AtLeastOnce };
                 _rules[(put.Namespace, put.Name)] = $"{defaults} {put.History} {put.AgingMs}";
-                break;
-            case StartBulkChange start:
-                _changes[result.Number] = (start.Namespace, start.Id);
-                _runningChanges.Add((start.Namespace, start.Id));
-                break;
-            case StopBulkChange stop:
-                _runningChanges.Remove((stop.Namespace, stop.Id));
-                break;
-            case BulkStep { Place.IsEmpty: true } step:
-                _runningChanges.Remove(_changes.GetValueOrDefault(step.Change));
                 break;
         }
     }
@@ -135,9 +123,6 @@ internal sealed class AuditRules(ModelState state)
             : "none";
 
     private static string NoRules => $"{RunPolicy.Unset} {default(QueueHistory)} 0";
-
-    private string OfChange(string space, string id) =>
-        $"{_changes.ContainsValue((space, id))} {_runningChanges.Contains((space, id))}";
 
     private static string[] ChangedIds(Command command, Result result)
     {

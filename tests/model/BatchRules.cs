@@ -18,6 +18,10 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
         {
             Check(close, result);
         }
+        else if (command is AcceptBatch accept)
+        {
+            Check(accept, result);
+        }
     }
 
     private void Check(OpenBatch open, Result result)
@@ -53,19 +57,38 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
             run.Batch.Wants.Clear();
             run.Batch.Wants.UnionWith(run.Spec.Spec.OnDead.IsEmpty ? [] : [FollowUpKind.OnBatchEnd]);
             run.Batch.Wants.UnionWith(run.Spec.Spec.OnSuccess.IsEmpty ? [] : [FollowUpKind.OnBatchSuccess]);
-            state.Batches.RemoveAll(old => old.Number == run.Seq);
             state.Batches.Add(run.Batch);
         }
         else
         {
-            Expect.Code(result, ResultCode.Done);
-            Expect.Number(result.Number, ++state.LastSeq, "The batch");
-            state.Batches.Add(new ModelBatch(open.Namespace, name, open, state.LastSeq));
+            CheckNew(new ModelBatch(open.Namespace, name, open, state.LastSeq + 1), result);
         }
     }
 
+    // Opening counts as one submit, and each follow-up as a job.
+    private void CheckNew(ModelBatch batch, Result result)
+    {
+        var space = state.Namespaces[batch.Namespace];
+        var room = result.Code == ResultCode.SubmitQuota && space.Submits.Rule.IsSet
+            ? ResultCode.SubmitQuota
+            : space.RoomFor(batch.Wants.Count, batch.Wants.Sum(batch.BytesOf), state);
+        Expect.Code(result, room);
+        if (room != ResultCode.Done)
+        {
+            return;
+        }
+
+        if (!space.Submits.TryTake(state.SteadyMs))
+        {
+            throw new JudgeException("A batch was opened, but the namespace allows no more submits.");
+        }
+
+        Expect.Number(result.Number, ++state.LastSeq, "The batch");
+        state.Batches.Add(batch);
+    }
+
     private ModelBatch? FindOpenedBy(long run) =>
-        state.Runs.TryGetValue(run, out var live) ? state.BatchOpenedBy(live) : null;
+        state.Runs.TryGetValue(run, out var live) ? ModelState.BatchOpenedBy(live) : null;
 
     private void Check(CloseBatch close, Result result)
     {
@@ -86,7 +109,7 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
             Expect.Code(result, ResultCode.Done);
             Close(batch);
         }
-        else if (batch.IsDone)
+        else if (batch is { IsDone: true, IsQuiet: true, HasFailed: false })
         {
             Expect.Code(result, ResultCode.AlreadyFinished);
         }
@@ -101,12 +124,32 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
         }
     }
 
+    private void Check(AcceptBatch accept, Result result)
+    {
+        var batch = state.FindBatch(accept.Namespace, accept.Name);
+        Expect.Code(result, batch switch
+        {
+            null when !state.Namespaces.ContainsKey(accept.Namespace) => ResultCode.NamespaceNotFound,
+            null => ResultCode.BatchNotFound,
+            { IsAccepted: true } => ResultCode.Duplicate,
+            { IsCancelled: true } or { IsDone: false } or { IsQuiet: false } => ResultCode.WrongState,
+            { HasFailed: false } => ResultCode.Duplicate,
+            { Run.State: not RunState.Succeeded } => ResultCode.WrongState,
+            _ => ResultCode.Done,
+        });
+        if (result.Code == ResultCode.Done)
+        {
+            batch!.IsAccepted = true;
+            state.NoteProgress(batch);
+        }
+    }
+
     private void Close(ModelBatch batch)
     {
         if (!batch.IsClosed && !batch.IsOver)
         {
-            (batch.IsClosed, batch.EndedMs) = (true, state.SteadyMs);
-            state.CompleteIfDone(batch);
+            batch.IsClosed = true;
+            state.NoteProgress(batch);
         }
     }
 }

@@ -32,6 +32,10 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
     public void Insist(StartBulkChange start) => _changes.Add(new ModelBulk(
         ++_last, start, state.ClockMs, state.LastSeq, state.LastOutcome, FencingToken.None));
 
+    /// <summary>What the audit compares before and after a command.</summary>
+    public string Describe(string space, string id) =>
+        Find(space, id) is { } change ? $"{change.EndedMs is null}" : "none";
+
     /// <summary>The changes of a namespace end with it.</summary>
     public void Note(Command command, Result result)
     {

@@ -33,8 +33,8 @@ internal sealed class CancelRules(ModelState state)
 
     public ResultCode Cancel(ModelRun run, bool isForced, EffectsReader effects)
     {
-        var batch = state.BatchOpenedBy(run);
-        var hasMore = batch is { IsOver: false };
+        var batch = ModelState.BatchOpenedBy(run);
+        var hasMore = batch is { TakesJobs: true };
         if (hasMore)
         {
             state.CancelAll(batch!, isForced);

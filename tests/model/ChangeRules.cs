@@ -167,7 +167,7 @@ internal sealed class ChangeRules(ModelState state)
         }
 
         KeepLastLease(run);
-        if (state.BatchOpenedBy(run) is { IsCancelled: false } batch)
+        if (ModelState.BatchOpenedBy(run) is { IsCancelled: false } batch)
         {
             batch.IsClosed = batch.IsDone = false;
         }
@@ -180,6 +180,7 @@ internal sealed class ChangeRules(ModelState state)
 
         run.HasLostLease = run.State == RunState.Unknown || run.End is AttemptEnd.Vanished or AttemptEnd.TimedOut;
         state.Owed.Remove((run.Seq, FollowUpKind.OnDead));
+        run.Batch?.AwaitsFollowUpOf.Remove(run);
         run.Attempts = run.FreeReturns = run.UnsupportedReturns = run.Vanishes = 0;
         run.Token = FencingToken.None;
         run.Verdict = Verdict.None;

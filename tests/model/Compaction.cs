@@ -23,7 +23,7 @@ internal static class Compaction
     }
 
     private static bool IsSeen(RecordTables tables, JobEngine engine, long seq) =>
-        tables.Outcomes.TryGetValue(seq, out var end) && engine.Exists((OutcomeRecord)end);
+        tables.Outcomes.TryGetValue(seq, out var end) && engine.Retains((OutcomeRecord)end);
 
     private static void Remove<TKey>(Dictionary<TKey, object> records, Predicate<object> isGone)
         where TKey : notnull

@@ -182,14 +182,12 @@ internal sealed class FoundingRules(ModelState state)
         var isEmpty = delete.Name != DefaultNamespace && space.Queues.Values.All(IsEmpty)
             && !state.IsOwed(queue => queue.Namespace == delete.Name)
             && (delete.EndsBatches || !state.Batches.Exists(batch => batch.Namespace == delete.Name
-                && (!batch.IsOver || state.Owed.Keys.Any(owed => owed.Seq == batch.Number))));
+                && (!batch.IsOver || state.OwedBy(batch).Any())));
         Expect.Code(result, isEmpty ? ResultCode.Done : ResultCode.NotEmpty);
         if (isEmpty)
         {
             state.Namespaces.Remove(delete.Name);
-            var batches = state.Batches.FindAll(batch => batch.Namespace == delete.Name);
-            batches.ForEach(state.DropFollowUps);
-            state.Batches.RemoveAll(batches.Contains);
+            state.RemoveBatches(batch => batch.Namespace == delete.Name);
             space.IsDeleted = true;
         }
     }

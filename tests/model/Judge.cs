@@ -46,7 +46,7 @@ public sealed class Judge
         _grants = new GrantRules(_state);
         _acks = new AckRules(_state);
         _records = new RecordRules(_state, store);
-        _audit = new AuditRules(_state);
+        _audit = new AuditRules(_state, _bulk);
     }
 
     internal ModelState State => _state;
@@ -62,6 +62,7 @@ public sealed class Judge
             _state.ClockMs = Math.Min(Math.Max(_state.ClockMs, header.ClockMs), (1L << 40) - 2);
         }
 
+        _state.RemoveBatches(batch => batch.HasExpired(_state.SteadyMs) && !_state.OwedBy(batch).Any());
         _state.Changed.Clear();
         _state.GoneSchedules.Clear();
         var reader = new EffectsReader(effects);
@@ -111,7 +112,7 @@ public sealed class Judge
             case RequeueJobs or ChangeDue or MoveJobs or DeleteJobs:
                 _changes.Check(command, result);
                 break;
-            case StartBulkChange or BulkStep or StopBulkChange or OpenBatch or CloseBatch:
+            case StartBulkChange or BulkStep or StopBulkChange or OpenBatch or CloseBatch or AcceptBatch:
                 _bulk.Check(command, result, effects);
                 _batches.Check(command, result);
                 break;

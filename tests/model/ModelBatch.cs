@@ -14,24 +14,31 @@ internal sealed class ModelBatch(string space, string name, OpenBatch open, long
     public ulong ContentHash => open.Batch.ContentHash;
     public HashSet<ModelRun> Members { get; } = [];
 
+    /// <summary>Members that were cancelled when they were dead or unknown.</summary>
+    public HashSet<ModelRun> Dismissed { get; } = [];
+
+    /// <summary>Members whose follow-up has not been submitted yet.</summary>
+    public HashSet<ModelRun> AwaitsFollowUpOf { get; } = [];
+
+    public int Rejected { get; set; }
+
     /// <summary>The run of a schedule that has opened it, and is its first job.</summary>
     public ModelRun? Run { get; init; }
-
-    /// <summary>How the work has ended for the schedule.</summary>
-    public RunState EndOfRun => HasFailed && Run!.State is not (RunState.Dead or RunState.Unknown)
-        ? RunState.Dead
-        : IsCancelled && !HasFailed ? RunState.Cancelled
-        : Run!.State;
 
     /// <summary>When the run began that has ended last.</summary>
     public long RunStartedMs { get; set; }
 
     /// <summary>How long all its jobs took when they had ended for the first time.</summary>
     public int RunMs { get; set; }
+
     public bool IsClosed { get; set; }
     public bool IsCancelled { get; set; }
     public bool IsDone { get; set; }
+    public bool IsAccepted { get; set; }
     public long EndedMs { get; set; }
+
+    /// <summary>When the outcomes that its jobs have had expire, and whether they were dead or unknown.</summary>
+    public List<(long ExpiresMs, bool IsDead)> Outcomes { get; } = [];
 
     /// <summary>The follow-ups that still have to come.</summary>
     public HashSet<FollowUpKind> Wants { get; } =
@@ -43,10 +50,37 @@ internal sealed class ModelBatch(string space, string name, OpenBatch open, long
     public bool IsOver => IsDone || IsCancelled;
 
     /// <summary>A run that is being submitted has no state yet.</summary>
-    public bool IsQuiet => Members.All(static run => run.State > RunState.Leased);
+    public bool IsQuiet => AwaitsFollowUpOf.Count == 0 && Members.All(static run => run.State > RunState.Leased);
 
-    public bool HasFailed => Members.Any(static run => run.State is RunState.Dead or RunState.Unknown);
+    public bool TakesJobs => !IsCancelled && !(IsDone && IsQuiet);
 
-    public bool IsForgotten(long steadyMs) => IsOver && IsQuiet
-        && steadyMs >= EndedMs + (long)(HasFailed ? FailureKept : SuccessKept).TotalMilliseconds;
+    public bool HasDead => Members.Any(static run => run.State is RunState.Dead or RunState.Unknown);
+
+    public bool HasFailed
+    {
+        get
+        {
+            var allowed = Members.All(
+                run => run.State is <= RunState.Leased or RunState.Succeeded || Dismissed.Contains(run));
+            var work = Members.Where(run => run != Run && run.Spec.Follows is null).ToArray();
+            var didNothing = IsClosed && IsQuiet && work.Length > 0 && work.All(Dismissed.Contains);
+            return !IsCancelled && !IsAccepted && (!allowed || Rejected > 0 || didNothing);
+        }
+    }
+
+    /// <summary>How the work has ended for the schedule.</summary>
+    public RunState EndOfRun => Run!.State switch
+    {
+        RunState.Dead or RunState.Unknown => Run.State,
+        _ when IsCancelled => HasDead ? RunState.Dead : RunState.Cancelled,
+        RunState.Succeeded => HasFailed ? RunState.Dead : RunState.Succeeded,
+        _ => HasDead ? RunState.Dead : Run.State,
+    };
+
+    public int BytesOf(FollowUpKind kind) =>
+        (kind == FollowUpKind.OnBatchEnd ? open.Batch.Spec.OnDead : open.Batch.Spec.OnSuccess).Length;
+
+    public bool HasExpired(long steadyMs) => IsOver && IsQuiet
+        && steadyMs >= EndedMs + (long)(HasFailed ? FailureKept : SuccessKept).TotalMilliseconds
+        && Outcomes.All(outcome => steadyMs >= outcome.ExpiresMs || (outcome.IsDead && !HasDead));
 }

@@ -61,16 +61,25 @@ internal sealed class ModelNamespace(string name)
     }
 
     /// <summary>Which limit keeps another job from living here.</summary>
-    public ResultCode RoomFor(NewJob job, ModelState state)
+    public ResultCode RoomFor(NewJob job, ModelState state) => RoomFor(1, BytesOf(job), state);
+
+    /// <summary>Follow-ups of batches count from the opening on, unless the batch is that of a schedule run.</summary>
+    public ResultCode RoomFor(int jobs, long bytes, ModelState state)
     {
         if (Limits is { Jobs: 1_000_000_000, PayloadBytes: 1L << 46 })
         {
             return ResultCode.Done;
         }
 
-        var live = state.Runs.Values.Where(run => run.IsLive && run.Queue.Namespace == Name).ToArray();
-        return live.Length >= Limits.Jobs ? ResultCode.JobQuota
-            : live.Sum(static run => BytesOf(run.Spec)) + BytesOf(job) > Limits.PayloadBytes ? ResultCode.PayloadQuota
+        long[] sizes =
+        [
+            .. state.Runs.Values.Where(run => run.IsLive && run.Queue.Namespace == Name)
+                .Select(static run => BytesOf(run.Spec)),
+            .. state.Batches.Where(batch => batch.Namespace == Name && batch.Run is null)
+                .SelectMany(batch => state.FollowUpsOf(batch).Select(batch.BytesOf)),
+        ];
+        return sizes.Length + jobs > Limits.Jobs ? ResultCode.JobQuota
+            : sizes.Sum() + bytes > Limits.PayloadBytes ? ResultCode.PayloadQuota
             : ResultCode.Done;
     }
 

@@ -5,11 +5,41 @@ namespace Sched.Tests.Model;
 /// <content>Batches, and what follows them.</content>
 internal sealed partial class ModelState
 {
-    public ModelBatch? FindBatch(string space, string name) => Batches.Find(batch =>
-        batch.Namespace == space && batch.Name == name && !batch.IsForgotten(SteadyMs));
+    public ModelBatch? FindBatch(string space, string name) =>
+        Batches.Find(batch => batch.Namespace == space && batch.Name == name);
 
-    /// <summary>A batch is done when it is closed and all its jobs have ended.</summary>
-    public void CompleteIfDone(ModelBatch batch)
+    /// <summary>The follow-ups of a batch that were not submitted yet.</summary>
+    public IEnumerable<FollowUpKind> FollowUpsOf(ModelBatch batch) => batch.Wants.Concat(OwedBy(batch));
+
+    public IEnumerable<FollowUpKind> OwedBy(ModelBatch batch) =>
+        new[] { FollowUpKind.OnBatchEnd, FollowUpKind.OnBatchSuccess }.Where(
+            kind => Owed.ContainsKey((batch.Number, kind)));
+
+    public void RemoveBatches(Predicate<ModelBatch> isRemoved)
+    {
+        foreach (var batch in Batches.FindAll(isRemoved))
+        {
+            DropFollowUps(batch);
+            Batches.Remove(batch);
+            batch.Members.ToList().ForEach(static run => run.Batch = null);
+        }
+    }
+
+    /// <summary>A job of a batch has finished or will not come, or the batch was closed or accepted.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="ended">The job that has finished, if any. If it is a schedule run, the schedule knows.</param>
+    public void NoteProgress(ModelBatch batch, ModelRun? ended = null)
+    {
+        batch.EndedMs = SteadyMs;
+        CompleteIfDone(batch);
+        if (batch is { IsQuiet: true, Run: { } first } && first != ended)
+        {
+            Follow(first);
+        }
+    }
+
+    // A batch is done when it is closed and all its jobs have ended.
+    private void CompleteIfDone(ModelBatch batch)
     {
         if (batch is not { IsClosed: true, IsCancelled: false, IsQuiet: true })
         {
@@ -17,9 +47,9 @@ internal sealed partial class ModelState
         }
 
         batch.IsDone = true;
-        foreach (var kind in batch.Wants.Where(
-            kind => (kind == FollowUpKind.OnBatchEnd && batch.Run is null)
-                || (kind == FollowUpKind.OnBatchEnd) == batch.HasFailed).Order().ToArray())
+        foreach (var kind in batch.Wants.Where(kind => kind == FollowUpKind.OnBatchSuccess
+            ? !batch.HasFailed
+            : batch.Run is null || batch.EndOfRun is RunState.Dead or RunState.Unknown).Order().ToArray())
         {
             batch.Wants.Remove(kind);
             Owed[(batch.Number, kind)] = 0;
@@ -31,8 +61,7 @@ internal sealed partial class ModelState
     public Action<StartBulkChange> StartCancel { get; set; } = static _ => { };
 
     /// <summary>The batch that a run of a schedule has opened.</summary>
-    public ModelBatch? BatchOpenedBy(ModelRun run) =>
-        run.Batch is { } batch && batch.Run == run && !batch.IsForgotten(SteadyMs) ? batch : null;
+    public static ModelBatch? BatchOpenedBy(ModelRun run) => run.Batch?.Run == run ? run.Batch : null;
 
     /// <summary>Cancels a batch with all its jobs.</summary>
     public void CancelAll(ModelBatch batch, bool isForced)
@@ -49,7 +78,7 @@ internal sealed partial class ModelState
         DropFollowUps(batch);
     }
 
-    public void DropFollowUps(ModelBatch batch)
+    private void DropFollowUps(ModelBatch batch)
     {
         batch.Wants.Clear();
         Owed.Remove((batch.Number, FollowUpKind.OnBatchEnd));

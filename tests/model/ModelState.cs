@@ -283,15 +283,19 @@ internal sealed partial class ModelState
             : isFromLease ? (int)Math.Clamp(ClockMs - run.LeasedMs, 1, int.MaxValue)
             : run.IsLive ? 0 : run.RunMs;
 
-        var isCounted = run.Batch?.IsForgotten(SteadyMs) == false;
         var opened = BatchOpenedBy(run);
         if (opened is not null)
         {
-            (opened.IsClosed, opened.RunStartedMs) = (true, ClockMs - run.RunMs);
+            (opened.IsClosed, opened.IsDone, opened.RunStartedMs) = (true, false, ClockMs - run.RunMs);
+        }
+        else if (!run.IsLive && state == RunState.Cancelled)
+        {
+            run.Batch?.Dismissed.Add(run);
         }
 
         // The run lives again, so its on-dead job is no longer due.
         Owed.Remove((run.Seq, FollowUpKind.OnDead));
+        run.Batch?.AwaitsFollowUpOf.Remove(run);
         var isFailure = run.IsLive && state is RunState.Dead or RunState.Unknown;
         run.Queue.FailuresInRow = state == RunState.Succeeded ? 0 : run.Queue.FailuresInRow + (isFailure ? 1 : 0);
         NoteWork(run.Queue, state, isFailure);
@@ -321,20 +325,18 @@ internal sealed partial class ModelState
         else if (!run.Spec.Spec.OnSuccess.IsEmpty && state == RunState.Succeeded)
         {
             NewlyOwed.Add((run, FollowUpKind.OnSuccess));
+            run.Batch?.AwaitsFollowUpOf.Add(run);
         }
         else if (!run.Spec.Spec.OnDead.IsEmpty && state is RunState.Dead or RunState.Unknown)
         {
             NewlyOwed.Add((run, FollowUpKind.OnDead));
+            run.Batch?.AwaitsFollowUpOf.Add(run);
         }
 
-        if (isCounted)
+        if (run.Batch is { } batch)
         {
-            run.Batch!.EndedMs = SteadyMs;
-            CompleteIfDone(run.Batch);
-            if (run.Batch is { IsQuiet: true, Run: { } first } && first != run)
-            {
-                Follow(first);
-            }
+            batch.Outcomes.Add((ExpiresMs(run), state is RunState.Dead or RunState.Unknown));
+            NoteProgress(batch, run);
         }
 
         if (Keys.End(run) is { } held)
@@ -468,6 +470,8 @@ internal sealed partial class ModelState
         var batch = BatchOpenedBy(run);
         if (batch is { IsQuiet: false })
         {
+            // The schedule lists the run's own job already.
+            run.HasEndedForSchedule |= schedule.Running.ContainsKey(run.Seq);
             return;
         }
 

@@ -269,7 +269,7 @@ internal sealed class ScheduleCommandRules(ModelState state)
     {
         foreach (var run in runs)
         {
-            var isAtWork = run.State == RunState.Leased || state.BatchOpenedBy(run) is not null;
+            var isAtWork = run.State == RunState.Leased || ModelState.BatchOpenedBy(run) is not null;
             if (change == ScheduleChange.DeleteAndCancel || !isAtWork)
             {
                 _moves.Stop(run, isForced: false);

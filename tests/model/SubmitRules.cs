@@ -19,36 +19,64 @@ internal sealed class SubmitRules(ModelState state)
         Expect.Number(result.Items.Length, submit.Jobs.Length, "The number of answers");
         for (var i = 0; i < submit.Jobs.Length; i++)
         {
-            var spec = submit.Jobs[i];
-            if (spec.Follows is { } owed && !TakeOffList(owed))
+            var (spec, answer) = (submit.Jobs[i], result.Items[i]);
+            if (spec.Follows is not { } owed)
             {
-                Expect.Answer(result.Items[i], ResultCode.FollowUpGone, null, $"item {i}");
+                var named = state.FindBatch(submit.Namespace, Encoding.UTF8.GetString(spec.Batch.Span));
+                CheckItem(space, spec, submit.Queues[spec.Queue], named, answer, $"item {i}", records);
                 continue;
             }
 
-            if (space is null)
+            if (!TakeOffList(owed))
             {
-                Expect.Answer(result.Items[i], ResultCode.NamespaceNotFound, null, $"item {i}");
+                Expect.Answer(answer, ResultCode.FollowUpGone, null, $"item {i}");
                 continue;
             }
 
-            CheckItem(space, spec, submit.Queues[spec.Queue], result.Items[i], $"item {i}", records);
+            // The follow-up of a job joins the batch of that job.
+            var parent = owed.Kind is FollowUpKind.OnSuccess or FollowUpKind.OnDead ? state.Runs[owed.Seq] : null;
+            var batch = parent?.Batch;
+            if (batch is { IsCancelled: true })
+            {
+                Expect.Answer(answer, ResultCode.FollowUpGone, null, $"item {i}");
+            }
+            else
+            {
+                spec = spec with { Batch = default };
+                CheckItem(space, spec, submit.Queues[spec.Queue], batch, answer, $"item {i}", records);
+            }
+
+            if (batch is not null && batch.AwaitsFollowUpOf.Remove(parent!) && answer.Code != ResultCode.Done)
+            {
+                var isHarmless = answer.Code is ResultCode.FollowUpGone or ResultCode.Duplicate
+                    or ResultCode.ReturnedExisting;
+                batch.Rejected += isHarmless ? 0 : 1;
+                state.NoteProgress(batch);
+            }
         }
     }
 
     private void CheckItem(
-        ModelNamespace space, NewJob spec, string queueName, Answer answer, string about, RecordRules records)
+        ModelNamespace? space, NewJob spec, string queueName, ModelBatch? batch, Answer answer, string about,
+        RecordRules records)
     {
-        var id = Encoding.UTF8.GetString(spec.Id.Span);
-        var batch = state.FindBatch(space.Name, Encoding.UTF8.GetString(spec.Batch.Span));
-        if (id.Length > 0 && space.RunsById.TryGetValue(id, out var old) && state.Exists(old))
+        if (space is null)
         {
-            var isSame = old.Spec.ContentHash == spec.ContentHash && (batch is null || old.Batch == batch);
+            Expect.Answer(answer, ResultCode.NamespaceNotFound, null, about);
+            return;
+        }
+
+        // An ID is taken while its job or the batch of its job is retained.
+        var id = Encoding.UTF8.GetString(spec.Id.Span);
+        if (space.RunsById.TryGetValue(id, out var old) && (state.Exists(old) || old.Batch is not null))
+        {
+            var isSame = old.Spec.ContentHash == spec.ContentHash
+                && (spec.Batch.IsEmpty || batch is null || old.Batch == batch);
             Expect.Answer(answer, isSame ? ResultCode.Duplicate : ResultCode.JobIdReused, old, about);
             return;
         }
 
-        if (!spec.Batch.IsEmpty && batch is not { IsOver: false })
+        if (!spec.Batch.IsEmpty && batch is not { TakesJobs: true })
         {
             Expect.Answer(answer, batch is null ? ResultCode.BatchNotFound : ResultCode.BatchDone, null, about);
             return;

@@ -45,6 +45,7 @@ public static class AuditWords
             AuditAction.ChangeSetting => $"changed the cluster's setting {name}",
             AuditAction.MakeBackup => "made a backup",
             AuditAction.FinalizeUpdate => $"finished the update to level {name}",
+            AuditAction.AcceptBatch => $"accepted the failed batch {path}",
             AuditAction.RefuseTokens => "showed tokens that are not valid",
             _ => $"{change.Action} {path}",
         };

@@ -38,6 +38,7 @@ internal static class HttpExamples
         ("ListBatches", """{"namespace": "shop", "page_size": 2}"""),
         ("CloseBatch", """{"namespace": "shop", "name": "news"}"""),
         ("CancelBatch", """{"namespace": "shop", "name": "news"}"""),
+        ("AcceptBatch", """{"namespace": "shop", "name": "news"}"""),
         ("StartBulkChange", """
             {"namespace": "shop", "id": "c1", "filter": {"queue": "other"}, "cancel": {"force": true}}
             """),

@@ -25,6 +25,7 @@ public sealed class DiskFullTests
         await node.Api.PutOneAsync(new PutSchedule { Schedule = hourly });
         await node.Api.TriggerAsync("hourly", "first");
         Assert.Null(await node.SubmitAsync("old"));
+        await node.Api.OpenBatchAsync(new OpenBatchRequest { Name = "old" });
         node.Process.Kill();
 
         // More than the free space, but less than the reserve at which a node leaves its cluster.
@@ -41,6 +42,10 @@ public sealed class DiskFullTests
             new JobSpec { Id = "old", Type = "t" }, new JobSpec { Id = "new", Type = "t" })).Results;
         Assert.True(results[0].Submitted.Duplicate);
         Assert.Equal("DISK_FULL", results[1].Error.Reason);
+
+        Assert.Equal(BatchState.Open, (await node.Api.OpenBatchAsync(new OpenBatchRequest { Name = "old" })).State);
+        var opening = node.Api.OpenBatchAsync(new OpenBatchRequest { Name = "new" });
+        Assert.Equal("DISK_FULL", (await Refusal.OfAsync(opening)).Reason);
 
         Assert.True((await node.Api.TriggerAsync("hourly", "first")).Duplicate);
         Assert.Equal("DISK_FULL", (await Refusal.OfAsync(node.Api.TriggerAsync("hourly", "second"))).Reason);

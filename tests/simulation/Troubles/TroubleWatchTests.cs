@@ -47,6 +47,25 @@ public sealed class TroubleWatchTests : IDisposable
     }
 
     [Fact]
+    public void A_batch_with_a_cancelled_job_has_an_alert_until_it_is_accepted()
+    {
+        var (name, id) = ("b"u8.ToArray(), "b/a"u8.ToArray());
+        Propose(new OpenBatch("default", new NewJob { Id = name }));
+        Propose(new SubmitJobs("default", ["q"], [new NewJob { Id = id, Batch = name }]));
+        Propose(new CancelJobs("default", [new JobRef(id)], Force: false));
+        Propose(new CloseBatch("default", "b"));
+
+        _group.Shell.Rest(Minute);
+        Assert.Equal(["BATCH_FAILED b"], _group.Open);
+
+        Propose(new AcceptBatch("default", "b"));
+        _group.Shell.Rest(10 * Minute);
+        Assert.Empty(_group.Open);
+
+        void Propose(Command command) => _group.Shell.Run(() => _group.Shell.Shell.ProposeAsync("test", command));
+    }
+
+    [Fact]
     public void A_queue_without_workers_is_one_trouble_whatever_its_schedules_miss()
     {
         var worker = Start("backup", TimeSpan.FromSeconds(2));

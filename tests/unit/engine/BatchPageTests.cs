@@ -29,7 +29,9 @@ public sealed class BatchPageTests
         ["close"] = ["close-batch b"],
         ["the last job succeeds"] = ["grant 1 slots=9", "ack 1 2@{0} success"],
         ["the last job fails"] = ["grant 1 slots=9", "ack 1 2@{0} fail"],
+        ["the last job is cancelled"] = ["cancel j"],
         ["cancel"] = ["cancel-batch b"],
+        ["accept"] = ["accept-batch b"],
     };
 
     [Fact]
@@ -85,6 +87,6 @@ public sealed class BatchPageTests
     private static string StageOf(JudgedEngine engine)
     {
         var batch = engine.Engine.FindBatch(1, "b")!;
-        return batch is { Stage: BatchStage.Done, Failed: > 0 } ? "failed" : $"{batch.Stage}".ToLowerInvariant();
+        return batch is { Stage: BatchStage.Done, HasFailed: true } ? "failed" : $"{batch.Stage}".ToLowerInvariant();
     }
 }

@@ -23,6 +23,8 @@ internal sealed class CommandGenerator
     private readonly JobSpecGenerator _specs;
     private readonly LeaseCommands _leases;
     private readonly ScheduleCommands _schedules;
+    private readonly BatchCommands _batches;
+    private readonly bool _isAboutBatches;
     private readonly int _queues;
     private readonly int _pace;
 
@@ -33,9 +35,14 @@ internal sealed class CommandGenerator
         _specs = new JobSpecGenerator(_random, ids: _random.Next(3, 60), bytesMax: _random.Next(2) == 0 ? 40 : 60_000);
         _leases = new LeaseCommands(_random, state);
         _schedules = new ScheduleCommands(_random, state, _specs);
+        _batches = new BatchCommands(_random, state, _specs);
+        _isAboutBatches = IsAboutBatches(seed);
         _queues = _random.Next(1, 5);
         _pace = _random.Next(3);
     }
+
+    /// <summary>Whether the seed has commands for batches in place of most submits of other jobs.</summary>
+    public static bool IsAboutBatches(int seed) => seed % 3 == 2;
 
     /// <summary>
     /// The first entry: mostly the usual commands that create a cluster, sometimes a command that comes too early.
@@ -62,6 +69,8 @@ internal sealed class CommandGenerator
 
     private Command NextCommand(long clockMs) => _random.Next(1_000) switch
     {
+        < 168 or (>= 300 and < 340) or (>= 450 and < 480) or (>= 600 and < 680) when _isAboutBatches =>
+            _batches.Next(Queue()),
         < 170 => Submit(clockMs),
         < 230 => _schedules.Next(Namespace(), Queue()),
         < 400 => new AdvanceTime(clockMs + (_random.Next(4) == 0 ? _random.Next(-50, 5_000) : 0)),
@@ -73,7 +82,7 @@ internal sealed class CommandGenerator
         < 940 => Cancel(),
         < 960 => Change(clockMs),
         < 965 => Bulk(),
-        < 968 => Batch(),
+        < 968 => _batches.Next(Queue()),
         < 975 => new PutQueue(Namespace(), Queue(), _specs.Policy())
         {
             Limits = QueueLimits(),
@@ -123,7 +132,7 @@ internal sealed class CommandGenerator
 
         string[] queues = [.. Enumerable.Range(0, _random.Next(1, 4)).Select(_ => Queue()).Distinct()];
         var count = _random.Next(20) == 0 ? 300 : _random.Next(1, 12);
-        var batch = _random.Next(4) == 0 ? BatchName() : default(ReadOnlyMemory<byte>);
+        var batch = _random.Next(4) == 0 ? Encoding.UTF8.GetBytes(_batches.Name()) : default(ReadOnlyMemory<byte>);
         var jobs = Enumerable.Range(0, count).Select(_ => _specs.Next(clockMs, queues) with
         {
             Follows = Follows(),
@@ -162,38 +171,6 @@ internal sealed class CommandGenerator
             _ => new MoveJobs(Namespace(), jobs, Queue()),
         };
     }
-
-    // With few names, a batch is often opened, filled and closed again.
-    private Command Batch()
-    {
-        var name = BatchName();
-        var follows = _random.Next(4);
-        return _random.Next(4) switch
-        {
-            < 2 => new OpenBatch(Namespace(), new NewJob
-            {
-                Id = name,
-                ContentHash = (ulong)follows,
-                Spec = new JobSpec
-                {
-                    OnSuccess = (follows & 1) != 0 ? new byte[] { 1 } : default,
-                    OnDead = (follows & 2) != 0 ? new byte[] { 2 } : default,
-                },
-            })
-            {
-                Run = _random.Next(2) == 0 ? 0 : _random.NextInt64(1, _state.LastSeq + 3),
-            },
-            2 => new CloseBatch("default", Encoding.UTF8.GetString(name)),
-            _ => new CloseBatch("default", Encoding.UTF8.GetString(name))
-            {
-                Cancel = _random.Next(3) > 0 ? null : new StartBulkChange(
-                    "default", $"bulk-{_random.Next(4)}", new BulkAction(BulkKind.Cancel), new BulkScope("", 0, false),
-                    default),
-            },
-        };
-    }
-
-    private byte[] BatchName() => Encoding.UTF8.GetBytes($"batch-{_random.Next(3)}");
 
     // Few ids and numbers, so that steps often meet a change that runs.
     private Command Bulk()

@@ -95,7 +95,7 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
         Delivery = random.Next(4) == 0 ? Delivery.AtMostOnce : Delivery.AtLeastOnce,
     };
 
-    private UniqueRule Unique() => new(
+    public UniqueRule Unique() => new(
         Encoding.UTF8.GetBytes($"order-{random.Next(3)}"),
         (UniqueScope)random.Next(1, 3),
         (UniqueConflict)random.Next(1, 5));

@@ -57,11 +57,14 @@ internal sealed class JudgedEngine : IDisposable
         LookAtCut();
         if (_applied % EntriesPerForget == 0)
         {
-            _store.Forget(Engine);
+            Compact();
         }
 
         return results;
     }
+
+    /// <summary>Deletes the records that the engine no longer needs.</summary>
+    public void Compact() => _store.Forget(Engine);
 
     /// <summary>Creates the next entry of the log.</summary>
     public Entry NextEntry(long clockMs, Command[] commands)

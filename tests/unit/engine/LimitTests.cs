@@ -108,6 +108,12 @@ public sealed partial class LimitTests
         }).Items[0].Code == ResultCode.Done),
         [nameof(Limits.BatchesPerNamespace)] = n => InGroup(group => Enumerable.Range(1, (int)n).All(i => group.Apply(
             new OpenBatch("default", new NewJob { Id = BitConverter.GetBytes(i) })).Code == ResultCode.Done)),
+        [nameof(Limits.BatchesKeptPerNamespace)] = n => InGroup(group => group.FinishBatches((int)n)),
+        [nameof(Limits.JobsPerBatch)] = n => InGroup(group =>
+        {
+            group.OpenBatch("b", members: n - 1);
+            return group.Submit(1, new NewJob { Batch = "b"u8.ToArray() }).Items[0].Code == ResultCode.Done;
+        }),
         [nameof(Limits.PoliciesMax)] = n => InGroup(group =>
         {
             group.Policies = (int)n - 1;
@@ -356,7 +362,7 @@ public sealed partial class LimitTests
 
     public static IEnumerable<TheoryDataRow<string>> Names =>
         typeof(Limits).GetFields().Where(static limit => limit.IsLiteral).Select(static limit =>
-            limit.Name is nameof(Limits.TokensMax) or nameof(Limits.BatchesPerNamespace)
+            limit.Name is nameof(Limits.TokensMax) or nameof(Limits.BatchesKeptPerNamespace)
                 ? new TheoryDataRow<string>(limit.Name).WithTrait("Takes", "long")
                 : new TheoryDataRow<string>(limit.Name));
 

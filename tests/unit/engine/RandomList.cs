@@ -16,6 +16,7 @@ internal sealed class RandomList(int seed, Action<JudgedEngine>? observe = null)
 
     /// <summary>
     /// Runs a list, checked by the judge. If it fails, the message contains the shortest list that still fails.
+    /// Shrinking can take minutes; <c>SCHED_SHRINK=0</c> reports the first failure instead.
     /// </summary>
     /// <param name="observe">
     /// Called after each entry. An exception from here fails the test without shortening the list.
@@ -32,6 +33,11 @@ internal sealed class RandomList(int seed, Action<JudgedEngine>? observe = null)
         }
         catch (Exception fault) when (fault is not Xunit.Sdk.XunitException)
         {
+            if (Environment.GetEnvironmentVariable("SCHED_SHRINK") == "0")
+            {
+                throw new JudgeException($"Seed {seed}: {fault.Message}\n{list._entries[^1]}", fault);
+            }
+
             var small = new EntryShrinker(entries => FaultOf(entries) is not null).Shrink(list._entries);
             var reason = FaultOf(small) ?? fault;
             throw new JudgeException($"Seed {seed}: {reason.Message}\n{string.Join('\n', small)}", reason);

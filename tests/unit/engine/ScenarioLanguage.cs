@@ -38,6 +38,7 @@ internal static class ScenarioLanguage
             "bulk-stop" => new StopBulkChange(Namespace, names[0]),
             "open-batch" => OpenBatch(names[0], settings),
             "close-batch" or "cancel-batch" => CloseBatch(names[0], isCancel: words[0] == "cancel-batch"),
+            "accept-batch" => new AcceptBatch(Namespace, names[0]),
             "schedule" => Schedule(names[0], settings),
             "instants" => new ScheduleNext([Step(names, settings, engine)])
             {

@@ -30,9 +30,41 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             CheckChanges(name);
         }
 
+        CheckBatches();
         CheckScheduleLists();
         CheckLeases();
         CheckDueCounts();
+    }
+
+    private void CheckBatches()
+    {
+        foreach (var batch in state.Batches)
+        {
+            var view = engine.FindBatch(batch.Number);
+            var (members, dead) = (new List<long>(), new List<long>());
+            engine.ListMembers(batch.Number, 0, isDead: false, int.MaxValue, members);
+            engine.ListMembers(batch.Number, 0, isDead: true, int.MaxValue, dead);
+            var runs = batch.Members.OrderBy(static run => run.Seq).ToArray();
+            var isAsKnown = view is not null
+                && (view.HasFailed, view.IsAccepted) == (batch.HasFailed, batch.IsAccepted)
+                && view.Rejected == batch.Rejected
+                && view.Live == runs.Count(static run => run.IsLive) + batch.AwaitsFollowUpOf.Count
+                && (view.Stage is BatchStage.Done or BatchStage.Cancelled) == batch.IsOver
+                && members.SequenceEqual(runs.Select(static run => run.Seq))
+                && dead.SequenceEqual(runs.Where(static run => run.KeepsPayload).Select(static run => run.Seq));
+            Require(isAsKnown, $"The engine shows batch '{batch.Name}' as {view}.");
+        }
+
+        var alerting = state.Batches.Where(
+            static batch => batch.Run is null && (batch.HasFailed || batch is { IsClosed: false, IsCancelled: false }));
+        Require(
+            alerting.Select(static batch => batch.Number).Order().SequenceEqual(
+                engine.ListOpenOrFailedBatches().Select(static batch => batch.Number).Order()),
+            "The engine lists other open or failed batches.");
+        var listed = state.Namespaces.Keys.Sum(name => engine.TryGetNamespace(name, out var space)
+            ? engine.ListBatches(space, long.MaxValue, int.MaxValue).Count
+            : 0);
+        Require(listed == state.Batches.Count, $"The engine lists {listed} of {state.Batches.Count} batches.");
     }
 
     // The lists go through all places in memory, also through those of deleted schedules.
@@ -54,10 +86,10 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         Require(engine.HasDeadPayload(run.Seq) || !run.KeepsPayload
             || !state.Exists(run), $"The payload of {run} has gone.");
         var isOwing = state.Owed.Keys.Any(owed => owed.Seq == run.Seq);
-        var hasBatch = state.BatchOpenedBy(run) is not null;
-        var hadBatch = run.Batch?.Run == run && !hasBatch;
-        Require(hadBatch || engine.NeedsJob(run.Seq)
+        var hasBatch = ModelState.BatchOpenedBy(run) is not null;
+        Require(engine.NeedsJob(run.Seq)
             == (run.IsLive || engine.HasDeadPayload(run.Seq) || isOwing || hasBatch), $"Is {run} needed?");
+        Require(engine.BatchOf(run.Seq) == (run.Batch?.Name ?? ""), $"{run} is in another batch.");
         var view = engine.FindRun(run.Seq);
         if (view is not { } live)
         {

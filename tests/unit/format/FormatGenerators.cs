@@ -315,6 +315,7 @@ public static class FormatGenerators
         from space in Text from name in Bytes from hash in Long
             select (Command)new OpenBatch(space, new NewJob { Id = name, ContentHash = (ulong)hash }) { Run = hash },
         from space in Text from name in Text select (Command)new CloseBatch(space, name),
+        from space in Text from name in Text select (Command)new AcceptBatch(space, name),
         from action in Gen.Elements(Enum.GetValues<AuditAction>()) from name in Text
             select (Command)new NoteChange(action, name),
         from space in Text from name in Text select (Command)new DeleteQueue(space, name),

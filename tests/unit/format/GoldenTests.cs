@@ -115,6 +115,7 @@ public sealed class GoldenTests
             "28 0473686f70 046e657773 01 0473686f70 056e69676874 04 0562696c6c73 ac02 01 046d61696c 0201 01 03"
                 + " 0666696c746572 ac02"
         },
+        { nameof(AcceptBatch), "29 0473686f70 046e657773" },
         { nameof(NoteChange), "1f 11 056e6f646534" },
         { nameof(DeleteQueue), "20 0473686f70 046d61696c" },
         { nameof(DeleteNamespace), "21 0473686f70 02 03 ac02 01 0470616765 0107 01" },

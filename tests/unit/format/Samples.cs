@@ -53,6 +53,8 @@ internal static class Samples
         Spec = new JobSpec { OnSuccess = "a"u8.ToArray(), OnDead = "b"u8.ToArray() },
     });
 
+    public static AcceptBatch AcceptBatch => new("shop", "news");
+
     public static CloseBatch CloseBatch => new("shop", "news") { Cancel = StartBulkChange };
 
     public static StopBulkChange StopBulkChange => new("shop", "night");
@@ -219,7 +221,7 @@ internal static class Samples
         ChangeSchedules, ScheduleNext, InstallZones, ClaimSet, CreateToken, new RevokeTokens("ci", 3),
         new PutSetting("mail", "x"u8.ToArray()),
         new StepTime(0x0102030405), new SetTimeBack(0x0102030405, 300), new ReleaseGroup(0x0102030405),
-        DeleteJobs, StartBulkChange, BulkStep, StopBulkChange, OpenBatch, CloseBatch, NoteChange,
+        DeleteJobs, StartBulkChange, BulkStep, StopBulkChange, OpenBatch, CloseBatch, AcceptBatch, NoteChange,
         new DeleteQueue("shop", "mail"),
         new DeleteNamespace("shop")
         {

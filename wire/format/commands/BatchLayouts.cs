@@ -4,7 +4,8 @@ using Sched.Engine;
 namespace Sched.Wire.Format;
 
 /// <summary>
-/// <c>namespace | job | run varint</c> opens a batch, and <c>namespace | name | has cancel | change?</c> closes one.
+/// <c>namespace | job | run varint</c> opens a batch, <c>namespace | name | has cancel | change?</c> closes one,
+/// and <c>namespace | name</c> accepts one.
 /// </summary>
 internal static class BatchLayouts
 {
@@ -37,4 +38,13 @@ internal static class BatchLayouts
         {
             Cancel = input.ReadBool("has cancel") ? StartBulkChangeLayout.Read(ref input) : null,
         };
+
+    public static void Write(IBufferWriter<byte> output, AcceptBatch accept)
+    {
+        output.WriteString(accept.Namespace);
+        output.WriteString(accept.Name);
+    }
+
+    public static AcceptBatch ReadAccept(ref ByteReader input) =>
+        new(input.ReadString("namespace"), input.ReadString("name"));
 }

@@ -1,0 +1,137 @@
+using System.Text;
+using Sched.Wheel;
+
+namespace Sched.Engine;
+
+/// <summary>Finds batches by number, name, namespace and expiry, so that no command has to scan them.</summary>
+internal sealed class BatchIndex(EntryScope entry) : IDisposable
+{
+    private readonly SortedDictionary<long, BatchState> _byNumber = [];
+    private readonly SortedDictionary<long, BatchState> _byName = [];
+    private readonly SortedDictionary<uint, NamespaceBatches> _byNamespace = [];
+    private readonly SortedSet<(long ExpiresMs, long Number)> _byExpiry = [];
+
+    // Most numbers are not those of batches. These bits say so quickly, and to any thread.
+    private readonly SeqBits _numbers = new();
+
+    public int Count => _byNumber.Count;
+
+    /// <summary>All batches, oldest first.</summary>
+    public IEnumerable<BatchState> All => _byNumber.Values;
+
+    public bool ContainsFromAnyThread(long number) => _numbers.TestFromAnyThread(number);
+
+    public bool Contains(long number) => _numbers[number];
+
+    public BatchState? Find(long number) => _numbers[number] ? _byNumber[number] : null;
+
+    public BatchState? Find(uint space, ReadOnlySpan<byte> name) => _byName.GetValueOrDefault(KeyOf(space, name));
+
+    /// <summary>The batch that expired first; null if none has expired.</summary>
+    public BatchState? FirstExpired() =>
+        _byExpiry.Count > 0 && _byExpiry.Min.ExpiresMs <= entry.SteadyMs ? Find(_byExpiry.Min.Number) : null;
+
+    /// <summary>The batch of a namespace that has been final for the longest time; null for none.</summary>
+    public BatchState? OldestFinal(uint space) => Find(Of(space)?.Final.Min.Number ?? 0);
+
+    public int CountAll(uint space) => Of(space)?.All.Count ?? 0;
+
+    public int CountUnfinished(uint space) => Of(space)?.Unfinished ?? 0;
+
+    public bool IsOwing(uint space) => Of(space)?.Owing > 0;
+
+    /// <summary>The batches of a namespace with numbers below <paramref name="before"/>, newest first.</summary>
+    public IEnumerable<BatchState> Newest(uint space, long before = long.MaxValue) =>
+        Of(space)?.All.GetViewBetween(0, Math.Max(0, before - 1)).Reverse().Select(number => _byNumber[number]) ?? [];
+
+    /// <summary>The oldest open and oldest failed batches of each namespace, except those of schedule runs.</summary>
+    public IEnumerable<BatchState> OpenOrFailed(int countMax) => _byNamespace.Values
+        .SelectMany(batches => batches.Open.Take(countMax).Union(batches.Failed.Take(countMax)))
+        .Select(number => _byNumber[number]);
+
+    public void Add(BatchState batch)
+    {
+        _byNumber.Add(batch.Number, batch);
+        _byName[KeyOf(batch)] = batch;
+        _numbers.Set(batch.Number);
+        if (!_byNamespace.TryGetValue(batch.Namespace, out var batches))
+        {
+            _byNamespace.Add(batch.Namespace, batches = new NamespaceBatches());
+        }
+
+        batches.All.Add(batch.Number);
+        Update(batch);
+    }
+
+    /// <summary>Must be called after each change of a batch.</summary>
+    public void Update(BatchState batch) => Relist(batch, new Listing(
+        IsUnfinished: !batch.IsOver,
+        IsOpen: batch is { Stage: BatchStage.Open, Run.Exists: false },
+        HasFailed: batch is { Run.Exists: false, HasFailed: true },
+        batch.IsOwing,
+        FinalSinceMs: batch.IsFinal ? batch.EndedMs : null,
+        batch.ExpiresMs));
+
+    public void Remove(BatchState batch)
+    {
+        Relist(batch, default);
+        _byNumber.Remove(batch.Number);
+        _numbers.Clear(batch.Number);
+        if (_byName.GetValueOrDefault(KeyOf(batch)) == batch)
+        {
+            _byName.Remove(KeyOf(batch));
+        }
+
+        _byNamespace[batch.Namespace].All.Remove(batch.Number);
+        if (CountAll(batch.Namespace) == 0)
+        {
+            _byNamespace.Remove(batch.Namespace);
+        }
+    }
+
+    public void Dispose() => _numbers.Dispose();
+
+    private void Relist(BatchState batch, Listing listing)
+    {
+        if (listing != batch.Listing)
+        {
+            List(batch, change: -1);
+            batch.Listing = listing;
+            List(batch, change: 1);
+        }
+    }
+
+    private void List(BatchState batch, int change)
+    {
+        var (batches, listing) = (_byNamespace[batch.Namespace], batch.Listing);
+        batches.Unfinished += listing.IsUnfinished ? change : 0;
+        batches.Owing += listing.IsOwing ? change : 0;
+        Change(batches.Open, listing.IsOpen, batch.Number);
+        Change(batches.Failed, listing.HasFailed, batch.Number);
+        Change(batches.Final, listing.FinalSinceMs is not null, (listing.FinalSinceMs ?? 0, batch.Number));
+        Change(_byExpiry, listing.ExpiresMs != 0, (listing.ExpiresMs, batch.Number));
+
+        void Change<T>(SortedSet<T> set, bool isListed, T item) =>
+            _ = isListed && (change > 0 ? set.Add(item) : set.Remove(item));
+    }
+
+    private NamespaceBatches? Of(uint space) => _byNamespace.GetValueOrDefault(space);
+
+    private long KeyOf(BatchState batch) => KeyOf(batch.Namespace, Encoding.UTF8.GetBytes(batch.Name));
+
+    private long KeyOf(uint space, ReadOnlySpan<byte> name) => JobIds.KeyNumberOf(entry.HashKey, space, name);
+
+    /// <summary>The counters and sets that include a batch.</summary>
+    internal readonly record struct Listing(
+        bool IsUnfinished, bool IsOpen, bool HasFailed, bool IsOwing, long? FinalSinceMs, long ExpiresMs);
+
+    private sealed class NamespaceBatches
+    {
+        public SortedSet<long> All { get; } = [];
+        public SortedSet<long> Open { get; } = [];
+        public SortedSet<long> Failed { get; } = [];
+        public SortedSet<(long SinceMs, long Number)> Final { get; } = [];
+        public int Unfinished { get; set; }
+        public int Owing { get; set; }
+    }
+}

@@ -1,0 +1,130 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Sched.Hosting;
+using Sched.Sdk;
+using Sched.Testing;
+using Xunit;
+
+namespace Sched.Tests.Integration.Batches;
+
+/// <summary>Batch rules outside the engine, on a node with a virtual clock.</summary>
+public sealed class BatchRuleTests : IAsyncLifetime
+{
+    private SchedTest _sched = null!;
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    private SchedClient Client => _sched.Services.GetRequiredService<SchedClient>();
+
+    private IJobs Jobs => _sched.Services.GetRequiredService<IJobs>();
+
+    public async ValueTask InitializeAsync()
+    {
+        var application = Host.CreateEmptyApplicationBuilder(new() { ApplicationName = "batches" });
+        application.AddSched(new JobCatalog().Add<Crawler, Crawl>());
+        _sched = await SchedTest.StartAsync(application);
+    }
+
+    public ValueTask DisposeAsync() => _sched.DisposeAsync();
+
+    [Fact]
+    public async Task The_first_content_of_an_id_wins_if_type_and_queue_are_the_same()
+    {
+        await Client.Batches.OpenAsync("b", cancellationToken: Stop);
+        var first = new JobRequest { Type = "t", Id = "a", Batch = "b", Payload = "old"u8.ToArray() };
+        await Client.SubmitAsync(first, Stop);
+
+        var results = await Client.SubmitManyAsync(
+            [
+                first with { Payload = "new"u8.ToArray(), Priority = 1 },
+                first with { Type = "other" },
+                first with { Queue = "other" },
+            ],
+            Stop);
+
+        Assert.True(results[0].Job!.IsDuplicate);
+        Assert.All(results.Skip(1), static result => Assert.Equal(SchedReasons.JobIdReused, result.Error!.Reason));
+        Assert.Equal("old"u8.ToArray(), (await Client.GetAsync("b/a", Stop)).Payload.ToArray());
+    }
+
+    [Fact]
+    public async Task A_job_adds_to_its_own_batch_and_duplicates_are_counted()
+    {
+        var batch = await Jobs.OpenBatchAsync("site", onSuccess: new Crawl(Depth: 0), stop: Stop);
+        Assert.Equal(new BatchEnqueueResult(1, 0), await batch.EnqueueAsync(new Crawl(2), "2", Stop));
+        await batch.CloseAsync(Stop);
+
+        await _sched.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        var done = await Client.Batches.GetAsync("site", Stop);
+        Assert.Equal((BatchState.Done, 3, false), (done.State, done.Ended[JobState.Succeeded], done.HasFailed));
+        Assert.Equal(new BatchEnqueueResult(0, 1), await batch.EnqueueAsync(new Crawl(7), "2", Stop));
+    }
+
+    [Theory]
+    [InlineData("job", false)]
+    [InlineData("job", true)]
+    [InlineData("batch", false)]
+    [InlineData("batch", true)]
+    public async Task A_follow_up_inherits_queue_key_and_headers_unless_it_has_its_own(string parent, bool hasOwn)
+    {
+        var next = !hasOwn ? new JobRequest { Type = "next" } : new JobRequest
+        {
+            Type = "next",
+            Queue = "own",
+            Key = "own",
+            Headers = new Dictionary<string, string> { ["tenant"] = "own" },
+        };
+        var job = new JobRequest
+        {
+            Type = "crawl",
+            Payload = """{"depth": 0}"""u8.ToArray(),
+            Id = "a",
+            Queue = "theirs",
+            Key = "theirs",
+            Headers = new Dictionary<string, string> { ["tenant"] = "theirs" },
+        };
+        await Client.Batches.OpenAsync("b", parent == "batch" ? next : null, cancellationToken: Stop);
+        await Client.SubmitAsync(job with { Batch = "b", OnSuccess = parent == "job" ? next : null }, Stop);
+        await Client.Batches.CloseAsync("b", Stop);
+
+        await _sched.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        var followUp = await Client.ListAsync(new() { Type = "next" }, cancellationToken: Stop).SingleAsync(Stop);
+        var expected = hasOwn ? "own" : "theirs";
+        Assert.Equal((expected, expected, expected), (followUp.Queue, followUp.Key, followUp.Headers["tenant"]));
+    }
+
+    [Fact]
+    public async Task A_batch_whose_job_expired_has_failed_until_it_is_accepted()
+    {
+        await Client.Batches.OpenAsync("b", new JobRequest { Type = "next" }, cancellationToken: Stop);
+        var job = new JobRequest { Type = "t", Id = "a", Batch = "b", Queue = "idle" };
+        await Client.SubmitAsync(job with { StartDeadline = TimeSpan.FromSeconds(1) }, Stop);
+        var early = await Assert.ThrowsAsync<SchedException>(() => Client.Batches.AcceptAsync("b", Stop));
+        await Client.Batches.CloseAsync("b", Stop);
+        await _sched.AdvanceAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(SchedReasons.WrongState, early.Reason);
+        Assert.True((await Client.Batches.GetAsync("b", Stop)).HasFailed);
+        Assert.Equal(0, await CountFollowUpsAsync());
+
+        Assert.True((await Client.Batches.AcceptAsync("b", Stop)).IsAccepted);
+        await Client.Batches.AcceptAsync("b", Stop);
+        await _sched.AdvanceAsync(TimeSpan.FromMinutes(1));
+        Assert.Equal(1, await CountFollowUpsAsync());
+    }
+
+    private ValueTask<int> CountFollowUpsAsync() =>
+        Client.ListAsync(new() { Type = "next" }, cancellationToken: Stop).CountAsync(Stop);
+
+    [Job("crawl", Queue = "theirs")]
+    internal sealed record Crawl(int Depth);
+
+    internal sealed class Crawler : IJob<Crawl>
+    {
+        public Task RunAsync(Crawl message, JobContext job, CancellationToken stop) => message.Depth == 0
+            ? Task.CompletedTask
+            : job.Batch.EnqueueAsync(new Crawl(message.Depth - 1), $"{message.Depth - 1}", stop);
+    }
+}

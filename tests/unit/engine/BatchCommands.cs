@@ -1,0 +1,109 @@
+using System.Text;
+using Sched.Engine;
+using Sched.Tests.Model;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>
+/// Generates commands that make batches meet other features: small batches whose jobs have follow-ups, unique keys and
+/// start deadlines, in queues with short retention and a namespace with small quotas.
+/// </summary>
+internal sealed class BatchCommands(Random random, ModelState state, JobSpecGenerator specs)
+{
+    private const string Namespace = "default";
+
+    public Command Next(string queue) => random.Next(100) switch
+    {
+        < 12 => Open(),
+        < 37 => Add(queue),
+        < 57 when state.Owed.Count > 0 => SubmitFollowUp(queue),
+        < 70 => new CloseBatch(Namespace, Name()),
+        < 72 => new CloseBatch(Namespace, Name())
+        {
+            Cancel = new StartBulkChange(
+                Namespace, $"bulk-{random.Next(4)}", new BulkAction(BulkKind.Cancel), new BulkScope("", 0, false),
+                default),
+        },
+        < 77 => new AcceptBatch(Namespace, Name()),
+        < 84 => new CancelJobs(Namespace, Member(), Force: random.Next(2) == 0),
+        < 87 => new DeleteJobs(Namespace, Member()),
+        < 95 => new RequeueJobs(Namespace, Member(), AcceptDoubleRun: true),
+        < 98 => new PutQueue(Namespace, queue, RunPolicy.Unset) { History = new QueueHistory(Hours(), Hours()) },
+        _ => new PutNamespace(Namespace, null) { Limits = Quotas() },
+    };
+
+    private OpenBatch Open()
+    {
+        var followUps = random.Next(4);
+        var runs = state.Runs.Values.Where(static run => run is { IsLive: true, Schedule: not null }).ToArray();
+        var batch = new NewJob
+        {
+            Id = Utf8(random.Next(4) == 0 ? Name() : $"batch-{state.LastSeq}"),
+            ContentHash = (ulong)followUps,
+            Spec = new JobSpec { OnSuccess = new byte[followUps & 1], OnDead = new byte[followUps & 2] },
+        };
+        return new OpenBatch(Namespace, batch)
+        {
+            Run = random.Next(4) switch
+            {
+                0 => random.NextInt64(1, state.LastSeq + 3),
+                1 when runs.Length > 0 => runs[random.Next(runs.Length)].Seq,
+                _ => 0,
+            },
+        };
+    }
+
+    private SubmitJobs Add(string queue)
+    {
+        var name = Name();
+        var jobs = Enumerable.Range(0, random.Next(1, 3)).Select(_ => Job() with
+        {
+            Id = Utf8($"{name}/{random.Next(4)}"),
+            Batch = random.Next(20) == 0 ? default : Utf8(name),
+        });
+        return new SubmitJobs(Namespace, [queue], [.. jobs]);
+    }
+
+    private SubmitJobs SubmitFollowUp(string queue)
+    {
+        var ((seq, kind), number) = state.Owed.OrderBy(owed => owed.Key).ElementAt(random.Next(state.Owed.Count));
+        var job = Job() with { Follows = new FollowUp(seq, number, kind) };
+
+        // A due time after the end of time is rejected.
+        return new SubmitJobs(Namespace, [queue], [random.Next(6) == 0 ? job with { DueMs = 1L << 40 } : job]);
+    }
+
+    private NewJob Job() => new()
+    {
+        ContentHash = random.Next(9) == 0 ? 1UL : 0,
+        Spec = new JobSpec
+        {
+            Policy = random.Next(2) == 0 ? new RunPolicy(1, 1, 1) : null,
+            StartDeadlineMs = random.Next(8) == 0 ? random.Next(1, 500) : 0,
+            Unique = random.Next(8) == 0 ? specs.Unique() : null,
+            OnSuccess = new byte[random.Next(3) / 2],
+            OnDead = new byte[random.Next(3) / 2],
+        },
+    };
+
+    /// <summary>Mostly the name of one of the newest batches.</summary>
+    public string Name() => state.Batches.Count == 0
+        ? "batch-0"
+        : state.Batches[^random.Next(1, 1 + Math.Min(state.Batches.Count, random.Next(3) == 0 ? 99 : 2))].Name;
+
+    private JobRef[] Member()
+    {
+        ModelRun[] members = [.. state.FindBatch(Namespace, Name())?.Members.OrderBy(static run => run.Seq)
+            ?? Enumerable.Empty<ModelRun>()];
+        return [new JobRef(Utf8(members.Length == 0 ? "nobody" : members[random.Next(members.Length)].Id))];
+    }
+
+    // Shorter or longer than the retention of a batch.
+    private int Hours() => random.Next(4) == 0 ? 30 * 24 : 1;
+
+    private NamespaceLimits Quotas() => random.Next(3) == 0
+        ? new NamespaceLimits(0, 0, state.Runs.Values.Count(static run => run.IsLive) + 3, 0, random.Next(2) * 5)
+        : new NamespaceLimits(0, 0, Limits.JobsMax, Limits.PayloadBytesPerNamespaceMax, Limits.RateMax);
+
+    private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
+}

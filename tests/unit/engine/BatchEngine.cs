@@ -1,0 +1,85 @@
+using Sched.Engine;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>
+/// Drives an engine with scenario commands, under the reference model. It has a worker for queue <c>q</c>, and collects
+/// the follow-ups that become owed.
+/// </summary>
+internal sealed class BatchEngine : IDisposable
+{
+    private const long HourMs = 3_600_000;
+
+    private readonly JudgedEngine _engine = new();
+    private readonly List<FollowUp> _owed = [];
+    private long _clockMs = 10;
+
+    public BatchEngine() => Apply("genesis; open w q");
+
+    public JobEngine Engine => _engine.Engine;
+
+    /// <summary>The batch named <c>b</c>; null if it does not exist.</summary>
+    public BatchView? Batch => Engine.FindBatch(1, "b");
+
+    /// <summary>The follow-ups of batches that have become owed so far, in order.</summary>
+    public FollowUpKind[] Callbacks => [.. _owed.Where(static owed => owed.IsOfBatch).Select(static owed => owed.Kind)];
+
+    /// <summary>Applies each command in an entry of its own, and returns the answer to the last one.</summary>
+    public ResultCode Apply(string commands)
+    {
+        var code = ResultCode.None;
+        foreach (var text in commands.Split(';'))
+        {
+            var result = _engine.Apply(_clockMs, ScenarioLanguage.Parse(text, _engine))[0];
+            code = result.Items is [var only] ? only.Code : result.Code;
+            _owed.AddRange(_engine.Effects.FollowUps);
+            _engine.CheckViews();
+        }
+
+        return code;
+    }
+
+    /// <summary>Leases the next job, and acks it.</summary>
+    public void RunNext(string ack) => Apply($"ack 1 {LeaseNext()} {ack}");
+
+    /// <summary>Leases the next job, and returns it as <c>job@token</c>.</summary>
+    public string LeaseNext()
+    {
+        Apply($"grant 1 slots={Engine.LeasedCount + 1}");
+        var block = _engine.Effects.Granted.Single();
+        return $"{block.Runs[0].Seq}@{block.FirstToken.Value}";
+    }
+
+    /// <summary>Submits the follow-up of this kind that became owed last, as the leader would.</summary>
+    public ResultCode SubmitFollowUp(FollowUpKind kind, string settings = "")
+    {
+        var owed = _owed.Last(owed => owed.Kind == kind);
+        return Apply($"submit q follows={owed.Seq}/{owed.Number}/{kind} {settings}");
+    }
+
+    /// <summary>Starts a run of a new schedule with both follow-ups, opens its batch, and returns its lease.</summary>
+    public string StartScheduleRun()
+    {
+        Apply("schedule s queue=q; submit q id=run schedule=s on-success=s on-dead=d attempts=2");
+        var lease = LeaseNext();
+        Apply($"open-batch b run={lease.Split('@')[0]}");
+        return lease;
+    }
+
+    /// <summary>Advances time, and then drops the records that a store would compact.</summary>
+    public void PassHours(double hours)
+    {
+        _clockMs += (long)(hours * HourMs);
+        Apply("advance");
+        _engine.Compact();
+    }
+
+    /// <summary>Replaces the engine by one that is restored from its snapshot, in a new term.</summary>
+    public void Restart()
+    {
+        _engine.Restart();
+        Apply("term");
+    }
+
+    public void Dispose() => _engine.Dispose();
+}

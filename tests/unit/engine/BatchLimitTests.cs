@@ -1,0 +1,66 @@
+using System.Diagnostics;
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>Batches count towards quotas, and finished ones cost nothing but bounded memory.</summary>
+public sealed class BatchLimitTests
+{
+    [Theory]
+    [InlineData("jobs=3", ResultCode.JobQuota)]
+    [InlineData("bytes=12", ResultCode.PayloadQuota)]
+    [InlineData("submits=1", ResultCode.SubmitQuota)]
+    public void Empty_batches_cannot_pass_a_quota(string quota, ResultCode rejection)
+    {
+        using var engine = new BatchEngine();
+        engine.Apply($"namespace default {quota}; open-batch b on-success=1234 on-end=5678; close-batch b");
+        engine.Restart();
+
+        Assert.Equal(rejection, engine.Apply("open-batch c on-success=1234 on-end=5678"));
+        Assert.Equal(ResultCode.Duplicate, engine.Apply("open-batch b on-success=1234 on-end=5678"));
+        Assert.Equal(ResultCode.Done, engine.SubmitFollowUp(FollowUpKind.OnBatchEnd));
+    }
+
+    [Theory]
+    [InlineData("cancel-batch b", 0)]
+    [InlineData("close-batch b", 14 * 24)]
+    public void A_follow_up_that_never_comes_releases_its_quota(string command, int hours)
+    {
+        using var engine = new BatchEngine();
+        engine.Apply("namespace default jobs=2; open-batch b on-success=s; submit q id=a batch=b; cancel a; submit q");
+        Assert.Equal(ResultCode.JobQuota, engine.Apply("submit q"));
+
+        engine.Apply(command);
+        engine.PassHours(hours);
+
+        Assert.Equal(ResultCode.Done, engine.Apply("submit q"));
+    }
+
+    [Fact, Trait("Takes", "long")]
+    public void Opening_a_batch_does_not_scan_finished_batches_and_the_oldest_make_room()
+    {
+        using var group = new LimitedGroup();
+        var empty = FastestOpening(group, "first");
+        group.FinishBatches(500_000);
+
+        var full = FastestOpening(group, "second");
+
+        // A scan would be ten thousand times slower.
+        TestContext.Current.SendDiagnosticMessage($"{empty.TotalMilliseconds} ms, then {full.TotalMilliseconds} ms");
+        Assert.InRange(full / empty, 0, 20);
+
+        Assert.False(group.FinishBatches(500_000, "more"));
+        group.ClockMs += Limits.HistoryKeptMsMin;
+        Assert.True(group.FinishBatches(1, "last"));
+        Assert.Null(group.Engine.FindBatch(1, "first-0-0"));
+        Assert.NotNull(group.Engine.FindBatch(1, "first-0-1"));
+    }
+
+    private static TimeSpan FastestOpening(LimitedGroup group, string prefix) => Enumerable.Range(0, 20).Min(round =>
+    {
+        var start = Stopwatch.GetTimestamp();
+        Assert.True(group.FinishBatches(100, $"{prefix}-{round}"));
+        return Stopwatch.GetElapsedTime(start);
+    });
+}
