@@ -227,6 +227,12 @@ public static class Limits
     public const int BulkChangesRunning = 4;
 
     /// <summary>
+    /// Batch cancellations in progress in a namespace, beyond which a cancel request is rejected. The leader processes
+    /// them one step at a time, so clients could otherwise start them faster than they complete.
+    /// </summary>
+    public const int BatchCancellationsRunning = 1_024;
+
+    /// <summary>
     /// Changes by filter that a namespace has at most. If all of them are younger than an hour, a new one is refused.
     /// </summary>
     public const int BulkChangesKept = 1_024;

@@ -10,11 +10,10 @@ internal sealed class TimeSteps(
     EntryScope entry,
     RunTable runs,
     RunHistory history,
-    ZoneTable zones,
-    ChangeLog changes,
     SetBacks setBacks,
     DueTickets due,
-    ITimedPart[] parts)
+    ITimedPart[] parts,
+    Action[] cleanups)
 {
     // Tickets that no longer stand for a run take memory until they are due. The wheel is swept when it has this many
     // more than live runs explain: a megabyte.
@@ -57,8 +56,7 @@ internal sealed class TimeSteps(
 
         var isDone = runs.Wheel.Time == target && Array.TrueForAll(parts, static part => part.DoDueWork());
         history.ForgetPayloads();
-        zones.ForgetOldParts();
-        changes.ForgetOld();
+        Array.ForEach(cleanups, static cleanup => cleanup());
         if (runs.Wheel.Count > (2 * runs.Live.Count) + DeadTicketsMax)
         {
             runs.Wheel.Sweep(runs.IsWaitingFor);

@@ -42,7 +42,7 @@ internal sealed partial class BulkKeeper(
 
     private async Task RunAsync(Func<BulkView, Task<BulkStep>> nextStep)
     {
-        while (_isActive && ListRunning() is { Length: > 0 } running)
+        while (_isActive && ListRunning() is { Count: > 0 } running)
         {
             // The changes take turns, so a small one need not wait for a large one.
             foreach (var change in running)
@@ -81,8 +81,7 @@ internal sealed partial class BulkKeeper(
 
     private static StopBulkChange Stop(BulkView change) => new(change.Command.Namespace, change.Command.Id);
 
-    private BulkView[] ListRunning() => host.Read(static engine =>
-        engine.BulkChanges.Where(static change => change.State == BulkState.Running).ToArray());
+    private IReadOnlyList<BulkView> ListRunning() => host.Read(static engine => engine.ListRunningBulkChanges());
 
     private static partial class Log
     {

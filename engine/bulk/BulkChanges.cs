@@ -35,7 +35,7 @@ internal sealed class BulkChanges(
         }
 
         bulk.Forget(start.Namespace);
-        if (bulk.IsFull(start.Namespace))
+        if (bulk.IsFull(start))
         {
             return Result.Of(ResultCode.TooManyBulkChanges);
         }

@@ -9,8 +9,7 @@ internal sealed partial class BulkTable : ISnapshotPart
     public void PassFields(ref SnapshotFields fields)
     {
         _lastNumber = fields.Pass(_lastNumber);
-        fields.PassAll(
-            Changes, new BulkView(0, NoCommand), PassChange, change => _changes.Add(change.Number, change));
+        fields.PassAll(Changes, new BulkView(0, NoCommand), PassChange, Insert);
     }
 
     // An initializer runs in the order of its lines, which is the order of the bytes.

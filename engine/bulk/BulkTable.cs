@@ -2,22 +2,42 @@ using Sched.Wheel;
 
 namespace Sched.Engine;
 
-/// <summary>Changes by filter: those that run, and the last ones that have ended.</summary>
+/// <summary>
+/// Changes by filter: those that run, and the last ones that have ended. A batch cancellation has a row only until it
+/// completes, because the batch itself makes a repeated request idempotent.
+/// </summary>
 internal sealed partial class BulkTable(EntryScope entry)
 {
-    private readonly SortedList<long, BulkView> _changes = [];
+    private const int ExpiredPerAdvance = 1_000;
+
+    private readonly SortedDictionary<long, BulkView> _changes = [];
+
+    // Indexes, so that no command scans the rows of all namespaces.
+    private readonly SortedDictionary<string, SortedSet<long>> _byNamespace = new(StringComparer.Ordinal);
+    private readonly SortedSet<long> _running = [];
+    private readonly SortedSet<(long EndedMs, long Number)> _finished = [];
 
     private long _lastNumber;
 
     /// <summary>All changes, oldest first.</summary>
     public IReadOnlyList<BulkView> Changes => [.. _changes.Values];
 
-    /// <summary>Whether a namespace has as many changes as it may have.</summary>
-    public bool IsFull(string space)
+    /// <summary>The running changes of all namespaces, oldest first.</summary>
+    public BulkView[] Running => [.. _running.Select(number => _changes[number])];
+
+    /// <summary>The changes of a namespace, oldest first.</summary>
+    public BulkView[] Of(string space) =>
+        _byNamespace.TryGetValue(space, out var numbers) ? [.. numbers.Select(number => _changes[number])] : [];
+
+    /// <summary>Whether the namespace has reached its limit for this kind of change.</summary>
+    public bool IsFull(StartBulkChange start)
     {
-        var changes = Of(space);
-        return changes.Length >= Limits.BulkChangesKept
-            || changes.Count(static change => change.State == BulkState.Running) >= Limits.BulkChangesRunning;
+        var changes = Of(start.Namespace);
+        var cancellations = changes.Count(IsRunningCancellation);
+        return start.Scope.Batch != 0
+            ? cancellations >= Limits.BatchCancellationsRunning
+            : changes.Length - cancellations >= Limits.BulkChangesKept
+                || changes.Count(IsRunning) - cancellations >= Limits.BulkChangesRunning;
     }
 
     public BulkView? Find(long number) => _changes.GetValueOrDefault(number);
@@ -35,24 +55,27 @@ internal sealed partial class BulkTable(EntryScope entry)
             LastOutcome = lastOutcome,
             NextToken = nextToken,
         };
-        _changes.Add(change.Number, change);
+        Insert(change);
         entry.Effects.HasBulkChange = true;
         return change;
     }
 
+    /// <summary>Records the progress of a running change.</summary>
     public void Set(BulkView change)
     {
-        Invariant.Holds(_changes.ContainsKey(change.Number));
+        Invariant.Holds(_running.Contains(change.Number));
         _changes[change.Number] = change;
     }
 
     /// <summary>Ends a change that runs.</summary>
-    public BulkView End(BulkView change, BulkState state)
+    public void End(BulkView change, BulkState state)
     {
         Invariant.Holds(change.State == BulkState.Running);
-        var ended = change with { State = state, EndedMs = entry.ClockMs };
-        Set(ended);
-        return ended;
+        Remove(change);
+        if (change.Command.Scope.Batch == 0 || state == BulkState.Stopped)
+        {
+            Insert(change with { State = state, EndedMs = entry.ClockMs });
+        }
     }
 
     /// <summary>
@@ -61,8 +84,8 @@ internal sealed partial class BulkTable(EntryScope entry)
     public void Forget(string space)
     {
         var changes = Of(space);
-        var left = changes.Length;
-        foreach (var change in changes.Where(static change => change.State != BulkState.Running)
+        var left = changes.Length - changes.Count(IsRunningCancellation);
+        foreach (var change in changes.Where(static change => !IsRunning(change))
             .OrderBy(static change => change.EndedMs))
         {
             var keptMs = left < Limits.BulkChangesKept ? Limits.BulkChangesKeptMs : Limits.HistoryKeptMsMin;
@@ -71,16 +94,52 @@ internal sealed partial class BulkTable(EntryScope entry)
                 return;
             }
 
-            _changes.Remove(change.Number);
+            Remove(change);
             left--;
         }
     }
 
-    /// <summary>The namespace was deleted. Another one may get its name.</summary>
-    public void ForgetAll(string space) => Array.ForEach(Of(space), change => _changes.Remove(change.Number));
+    /// <summary>Removes some of the finished changes whose retention has passed, in any namespace.</summary>
+    public void RemoveExpired()
+    {
+        var cutoffMs = entry.ClockMs - Limits.BulkChangesKeptMs;
+        for (var i = 0; i < ExpiredPerAdvance && _finished.Count > 0 && _finished.Min.EndedMs <= cutoffMs; i++)
+        {
+            Remove(_changes[_finished.Min.Number]);
+        }
+    }
 
-    private BulkView[] Of(string space) =>
-        [.. _changes.Values.Where(change => change.Command.Namespace == space)];
+    /// <summary>The namespace was deleted. Another one may get its name.</summary>
+    public void ForgetAll(string space) => Array.ForEach(Of(space), Remove);
+
+    private void Insert(BulkView change)
+    {
+        _changes.Add(change.Number, change);
+        _ = IsRunning(change) ? _running.Add(change.Number) : _finished.Add((change.EndedMs, change.Number));
+        if (!_byNamespace.TryGetValue(change.Command.Namespace, out var numbers))
+        {
+            _byNamespace.Add(change.Command.Namespace, numbers = []);
+        }
+
+        numbers.Add(change.Number);
+    }
+
+    private void Remove(BulkView change)
+    {
+        _changes.Remove(change.Number);
+        _running.Remove(change.Number);
+        _finished.Remove((change.EndedMs, change.Number));
+        var numbers = _byNamespace[change.Command.Namespace];
+        numbers.Remove(change.Number);
+        if (numbers.Count == 0)
+        {
+            _byNamespace.Remove(change.Command.Namespace);
+        }
+    }
+
+    private static bool IsRunning(BulkView change) => change.State == BulkState.Running;
+
+    private static bool IsRunningCancellation(BulkView change) => IsRunning(change) && change.Command.Scope.Batch != 0;
 
     // The texts of a command are slices of its log entry, and would keep the whole entry in memory.
     private static StartBulkChange Own(StartBulkChange start) => start with { Filter = start.Filter.ToArray() };

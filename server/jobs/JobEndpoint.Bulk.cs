@@ -58,8 +58,7 @@ internal sealed partial class JobEndpoint
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
             var response = new ListBulkChangesResponse();
             var bytes = 0;
-            response.Changes.Add(node.Host.Read(static engine => engine.BulkChanges).Reverse()
-                .Where(change => change.Command.Namespace == space)
+            response.Changes.Add(node.Host.Read(engine => engine.ListBulkChanges(space)).Reverse()
                 .Select(change => MessageOf(change, epoch))
                 .TakeWhile(change => (bytes += change.CalculateSize()) < ListBytesMax));
             return response;
@@ -100,8 +99,8 @@ internal sealed partial class JobEndpoint
     private async Task<BulkChange> FindChangeAsync(string space, string id, ServerCallContext context)
     {
         var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var found = node.Host.Read(engine => engine.BulkChanges.LastOrDefault(
-            change => change.Command.Namespace == space && change.Command.Id == id));
+        var found = node.Host.Read(engine => engine.ListBulkChanges(space))
+            .LastOrDefault(change => change.Command.Id == id);
         return found is null
             ? throw BulkChangeNotFound(id).ToException()
             : MessageOf(found, epoch);

@@ -174,7 +174,7 @@ internal sealed class Clearance(ILeader node, string space, string queue, string
         }
     }
 
-    private BulkView? FindChange() => node.Host.Read(static engine => engine.BulkChanges).LastOrDefault(change =>
-        change.State == Engine.BulkState.Running && change.Command.Namespace == space
+    private BulkView? FindChange() => node.Host.Read(engine => engine.ListBulkChanges(space)).LastOrDefault(change =>
+        change.State == Engine.BulkState.Running
         && change.Command.Id.StartsWith("delete-", StringComparison.Ordinal) && change.Command.Scope.Queue == queue);
 }

@@ -5,7 +5,7 @@ namespace Sched.Tests.Model;
 /// <summary>
 /// Rules for advancing time. The engine may choose how far it gets, but everything due until then must have fired.
 /// </summary>
-internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedules)
+internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedules, BulkRules bulk)
 {
     private readonly ReturnMoves _moves = new(state);
 
@@ -45,6 +45,7 @@ internal sealed class AdvanceRules(ModelState state, ScheduleCommandRules schedu
         schedules.Advance(reached, isDone, effects, facts.FindSchedule);
         ExpireLateStarts(reached, isDone, facts.FindState);
         EndOverdueLeases(reached, isDone, effects, facts.FindState);
+        bulk.Expire();
         state.Changes.Forget(state.ClockMs - state.SteppedMs);
         if (state.ClockMs - state.ZoneParts.AtMs > Limits.ZonePartsKeptMs)
         {

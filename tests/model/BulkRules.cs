@@ -36,6 +36,9 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
     public string Describe(string space, string id) =>
         Find(space, id) is { } change ? $"{change.EndedMs is null}" : "none";
 
+    /// <summary>Finished changes expire as time advances.</summary>
+    public void Expire() => _changes.RemoveAll(change => state.ClockMs - change.EndedMs >= Limits.BulkChangesKeptMs);
+
     /// <summary>The changes of a namespace end with it.</summary>
     public void Note(Command command, Result result)
     {
@@ -71,8 +74,10 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
 
         _changes.RemoveAll(change => change.Start.Namespace == start.Namespace
             && state.ClockMs - change.EndedMs >= Limits.BulkChangesKeptMs);
-        if (_changes.Count(change => change.Start.Namespace == start.Namespace && change.EndedMs is null)
-            >= Limits.BulkChangesRunning)
+        var cancelsBatch = start.Scope.Batch != 0;
+        var running = _changes.Count(change => change.Start.Namespace == start.Namespace && change.EndedMs is null
+            && (change.Start.Scope.Batch != 0) == cancelsBatch);
+        if (running >= (cancelsBatch ? Limits.BatchCancellationsRunning : Limits.BulkChangesRunning))
         {
             return ResultCode.TooManyBulkChanges;
         }
@@ -105,6 +110,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         if (step.Place.IsEmpty)
         {
             End(bulk);
+            _changes.RemoveAll(change => change == bulk && change.Start.Scope.Batch != 0);
         }
     }
 

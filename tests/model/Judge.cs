@@ -39,7 +39,7 @@ public sealed class Judge
         _batches = new BatchRules(_state, _bulk);
         _state.StartCancel = _bulk.Insist;
         _schedules = new ScheduleCommandRules(_state);
-        _advances = new AdvanceRules(_state, _schedules);
+        _advances = new AdvanceRules(_state, _schedules, _bulk);
         _setBacks = new SetBackRules(_state);
         _builds = new BuildRules(_state);
         _sessions = new SessionRules(_state);

@@ -268,6 +268,8 @@ public sealed partial class LimitTests
             group => IsSeen(group, Verdict.Fail, DayMs, inGroup: n)),
         [nameof(Limits.BulkChangesRunning)] = n => InGroup(
             group => Enumerable.Range(1, (int)n).All(i => group.Apply(Bulk($"{i}")).Code == ResultCode.Done)),
+        [nameof(Limits.BatchCancellationsRunning)] = n => InGroup(group => Enumerable.Range(1, (int)n).All(
+            i => group.Apply(Bulk($"{i}") with { Scope = new BulkScope("", 0, false, i) }).Code == ResultCode.Done)),
         [nameof(Limits.BulkChangesKept)] = n => InGroup(group =>
         {
             var code = ResultCode.Done;

@@ -1,0 +1,61 @@
+using System.Text;
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>Bulk operations expire, and batch cancellations do not use up the limits of other operations.</summary>
+public sealed class BulkTableTests : IDisposable
+{
+    private readonly JudgedEngine _engine = new();
+
+    public BulkTableTests() => _engine.Apply(0, JudgedEngine.Genesis);
+
+    public void Dispose() => _engine.Dispose();
+
+    [Fact]
+    public void A_finished_operation_expires_without_another_start()
+    {
+        _engine.Apply(0, Requeue("a"), new StopBulkChange("default", "a"));
+        _engine.Restart();
+
+        _engine.Apply(Limits.BulkChangesKeptMs - 1, new AdvanceTime(long.MaxValue));
+        Assert.Single(_engine.Engine.BulkChanges);
+        _engine.Apply(Limits.BulkChangesKeptMs, new AdvanceTime(long.MaxValue));
+        Assert.Empty(_engine.Engine.BulkChanges);
+    }
+
+    [Fact]
+    public void A_completed_batch_cancellation_leaves_no_row()
+    {
+        CancelBatch("b");
+
+        _engine.Apply(0, new BulkStep(Assert.Single(_engine.Engine.BulkChanges).Number, 1, [], default));
+
+        Assert.Empty(_engine.Engine.BulkChanges);
+    }
+
+    [Fact]
+    public void Batch_cancellations_and_other_operations_have_separate_limits()
+    {
+        for (var i = 0; i < Limits.BulkChangesRunning; i++)
+        {
+            Assert.Equal(ResultCode.Done, CancelBatch($"b{i}"));
+            Assert.Equal(ResultCode.Done, _engine.Apply(0, Requeue($"r{i}"))[0].Code);
+        }
+
+        _engine.Restart();
+        Assert.Equal(ResultCode.Done, CancelBatch("last"));
+        Assert.Equal(ResultCode.TooManyBulkChanges, _engine.Apply(0, Requeue("last"))[0].Code);
+    }
+
+    private static StartBulkChange Requeue(string id) =>
+        new("default", id, new BulkAction(BulkKind.Requeue), new BulkScope("", 0, IsFailed: true), default);
+
+    private ResultCode CancelBatch(string name)
+    {
+        var opened = _engine.Apply(0, new OpenBatch("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) }));
+        var cancel = StartBulkChange.CancelOf("default", _engine.Engine.FindBatch(opened[0].Number)!);
+        return _engine.Apply(0, new CloseBatch("default", name) { Cancel = cancel })[0].Code;
+    }
+}
