@@ -15,10 +15,6 @@ internal sealed class TimeSteps(
     ITimedPart[] parts,
     Action[] cleanups)
 {
-    // Tickets that no longer stand for a run take memory until they are due. The wheel is swept when it has this many
-    // more than live runs explain: a megabyte.
-    private const int DeadTicketsMax = 65_536;
-
     /// <summary>
     /// When time next has something to do, in ms since the epoch; <see cref="long.MaxValue"/> for never. Work that one
     /// log entry could not finish is due at once.
@@ -57,11 +53,6 @@ internal sealed class TimeSteps(
         var isDone = runs.Wheel.Time == target && Array.TrueForAll(parts, static part => part.DoDueWork());
         history.ForgetPayloads();
         Array.ForEach(cleanups, static cleanup => cleanup());
-        if (runs.Wheel.Count > (2 * runs.Live.Count) + DeadTicketsMax)
-        {
-            runs.Wheel.Sweep(runs.IsWaitingFor);
-        }
-
         return Result.Of(isDone ? ResultCode.Done : ResultCode.Partial, runs.Wheel.Time);
     }
 

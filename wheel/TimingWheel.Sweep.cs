@@ -17,6 +17,21 @@ public sealed unsafe partial class TimingWheel
     private int _sweptRing;
     private long _sweptUnit;
 
+    /// <summary>Number of tickets in the later buckets, which a sweep visits.</summary>
+    public long SweepableCount
+    {
+        get
+        {
+            var count = 0L;
+            foreach (var steps in _owed)
+            {
+                count += steps.Ring.Count - steps.Ring.Bucket(steps.NextUnit).Count;
+            }
+
+            return count;
+        }
+    }
+
     /// <summary>
     /// Removes tickets that are no longer needed from some of the later buckets. The order of the others does not
     /// change.
