@@ -1,3 +1,5 @@
+using Sched.Wheel;
+
 namespace Sched.Engine;
 
 /// <summary>Removes cancelled and replaced tickets from the wheel, which would use memory until they are due.</summary>
@@ -6,12 +8,39 @@ internal sealed class WheelSweeper(RunTable runs, ScheduleTable schedules)
     // One megabyte of tickets.
     private const int SurplusTicketsMax = 65_536;
 
+    // Of the bucket that is being swept.
+    private DuplicateTickets? _duplicates;
+
     /// <summary>Sweeps some buckets if the wheel has far more tickets than its jobs and schedules need.</summary>
     public void SweepIfWasteful()
     {
         if (runs.Wheel.SweepableCount > (2 * (runs.Live.Count + schedules.TimersMax)) + SurplusTicketsMax)
         {
-            runs.Wheel.Sweep(runs.IsWaitingFor);
+            runs.Wheel.Sweep(IsNeeded, EndBucket);
         }
+    }
+
+    private bool IsNeeded(in Ticket ticket)
+    {
+        // A job without a row was never changed, so it has no replaced tickets.
+        if (ticket.Kind is not (TicketKind.Schedule or TicketKind.DoneBackfill) && !runs.TryGetSlot(ticket.Seq, out _))
+        {
+            return true;
+        }
+
+        var isCurrent = ticket.Kind switch
+        {
+            TicketKind.Schedule => schedules.NeedsTimer(ticket.Seq, ticket.Due),
+            TicketKind.DoneBackfill => schedules.TryGetSlot(ticket.Seq, out _),
+            TicketKind.StartDeadline => runs.StartDeadlines.IsCurrent(in ticket),
+            _ => runs.IsWaitingFor(in ticket),
+        };
+        return isCurrent && (_duplicates ??= new DuplicateTickets()).TryAdd(in ticket);
+    }
+
+    private void EndBucket()
+    {
+        _duplicates?.Dispose();
+        _duplicates = null;
     }
 }

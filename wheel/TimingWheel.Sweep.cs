@@ -36,7 +36,9 @@ public sealed unsafe partial class TimingWheel
     /// Removes tickets that are no longer needed from some of the later buckets. The order of the others does not
     /// change.
     /// </summary>
-    public void Sweep(TimerCounts counts)
+    /// <param name="counts">Is called for the tickets of each bucket, in order.</param>
+    /// <param name="endBucket">Is called after each bucket. One sweep may visit a bucket twice.</param>
+    public void Sweep(TimerCounts counts, Action? endBucket = null)
     {
         var rings = 0;
         for (var left = TicketsPerSweep; left > 0 && rings <= _owed.Length;)
@@ -55,6 +57,7 @@ public sealed unsafe partial class TimingWheel
             {
                 left -= (int)steps.Ring.Bucket(unit).Count;
                 Sweep(steps.Ring, unit, counts);
+                endBucket?.Invoke();
             }
         }
     }

@@ -10,8 +10,9 @@ public sealed class WheelSweepTests : IDisposable
     private const long DayMs = 24 * 3_600_000L;
     private const long YearMs = 365 * DayMs;
 
-    // Above the number of surplus tickets that starts a sweep.
+    // Both are above the number of surplus tickets that starts a sweep.
     private const int Many = 70_000;
+    private const int TicketsMax = 66_000;
 
     private readonly LimitedGroup _group = new();
 
@@ -37,6 +38,69 @@ public sealed class WheelSweepTests : IDisposable
         }
 
         AssertNoSweep();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(Many)]
+    public void Replaced_schedule_timers_are_swept(int distinctTimes)
+    {
+        var schedule = Put("s");
+        ReadOnlyMemory<byte>[] names = ["s"u8.ToArray()];
+        Arm(schedule, YearMs);
+        for (var i = Many - 1; i >= 0; i--)
+        {
+            _group.Apply(
+                new ChangeSchedules("default", names, ScheduleChange.Pause),
+                new ChangeSchedules("default", names, ScheduleChange.Resume));
+            Arm(schedule, YearMs + (i % distinctTimes));
+        }
+
+        AdvanceTo(0);
+
+        Assert.Equal(1, _group.WheelTickets);
+        AdvanceTo(YearMs);
+        Assert.Equal(1, _group.Engine.LiveCount);
+    }
+
+    [Fact]
+    public void A_sweep_keeps_the_timers_of_waiting_occurrences()
+    {
+        var schedule = Put("s");
+        _group.ClockMs = 10;
+        PlannedInstant[] missed = [new(1, DayMs, InstantKind.CatchUp), new(2, DayMs + 1, InstantKind.CatchUp)];
+        _group.Apply(new ScheduleNext([new ScheduleStep(schedule, schedule, 0, null, missed, IsLast: true)]));
+        for (var i = 0; i < Many; i++)
+        {
+            SubmitAndCancel(DayMs);
+        }
+
+        AdvanceTo(10);
+
+        Assert.Equal(2, _group.WheelTickets);
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(Many)]
+    public void Replaced_job_tickets_and_start_deadlines_are_swept(int distinctTimes)
+    {
+        var job = new NewJob { DueMs = YearMs, Spec = new JobSpec { StartDeadlineMs = DayMs } };
+        JobRef[] jobs = [new(JobIds.TextFromSeq(_group.Submit(1, job).Items[0].Seq))];
+        for (var i = Many - 1; i >= 0; i--)
+        {
+            _group.Apply(
+                new ChangeDue("default", jobs, YearMs + (i % distinctTimes), DueIsDelay: false, false),
+                new AdvanceTime(0));
+        }
+
+        Assert.InRange(_group.WheelTickets, 2, TicketsMax);
+        AdvanceTo(YearMs);
+        Assert.Equal(1, _group.Engine.GetQueue(1).Ready);
+        AdvanceTo(YearMs + DayMs);
+        Assert.Equal(1, _group.Engine.GetQueue(1).Expired);
     }
 
     // A sweep would remove the ticket of the cancelled job.
