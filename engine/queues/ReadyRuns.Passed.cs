@@ -104,20 +104,9 @@ internal sealed partial class ReadyRuns
     /// <summary>Drops the tickets of a line whose runs are no longer ready, and counts the others.</summary>
     private int CountReady(int line)
     {
-        ref var tickets = ref _lines[line].Tickets;
-        var count = tickets.Count;
-        entry.Spend((int)Math.Min(count, entry.UnitsLeft));
-        for (var left = count; left > 0; left--)
-        {
-            var ticket = tickets.First();
-            tickets.RemoveFirst(pool);
-            if (runs.IsReadyFor(in ticket))
-            {
-                tickets.Append(pool, in ticket);
-            }
-        }
-
-        return (int)tickets.Count;
+        entry.Spend((int)Math.Min(_lines[line].Tickets.Count, entry.UnitsLeft));
+        Compact(line);
+        return (int)_lines[line].Tickets.Count;
     }
 
     private int PassedLineOf(QueueState queue, uint session)

@@ -89,6 +89,10 @@ public sealed class HerdTests
         engine.Apply(1_000, new SubmitJobs("default", ["mail"], jobs));
         engine.Apply(2_000, new SubmitJobs("default", ["mail"], [new NewJob { Spec = new JobSpec { Priority = 1 } }]));
         engine.Apply(90_000, new SubmitJobs("default", ["mail"], [new NewJob { Spec = new JobSpec { Priority = 0 } }]));
+
+        // With this many ready jobs the line is not compacted, so the grant meets all cancelled tickets.
+        var backlog = Enumerable.Repeat(new NewJob { Spec = new JobSpec { Priority = 7 } }, dead.Length / 2);
+        engine.Apply(90_000, new SubmitJobs("default", ["mail"], [.. backlog]));
         engine.Apply(90_001, new CancelJobs("default", dead, Force: false));
 
         var grants = Enumerable.Repeat(new GrantLeases(1, 2, 2, 1_000), 2);

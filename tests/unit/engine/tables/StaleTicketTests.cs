@@ -1,0 +1,72 @@
+using System.Text;
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>A queue without workers does not accumulate the tickets of jobs that were cancelled or moved.</summary>
+public sealed class StaleTicketTests : IDisposable
+{
+    // Their tickets take 480 KB.
+    private const int Rounds = 30_000;
+    private const int TicketBytesMax = 100_000;
+
+    private readonly LimitedGroup _group = new();
+
+    public void Dispose() => _group.Dispose();
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("tenant")]
+    public void Tickets_of_cancelled_ready_jobs_are_dropped(string key)
+    {
+        var job = new NewJob { Spec = new JobSpec { Key = Encoding.UTF8.GetBytes(key) } };
+        var first = _group.Submit(2, job).Items;
+        for (var i = 0; i < Rounds; i++)
+        {
+            Cancel(_group.Submit(1, job).Items);
+        }
+
+        Assert.InRange(_group.Engine.TicketBytes, 0, TicketBytesMax);
+        Assert.Equal(first.Select(static answer => answer.Seq), GrantAll());
+    }
+
+    [Fact]
+    public void Tickets_of_jobs_that_move_back_and_forth_are_dropped()
+    {
+        var jobs = _group.Submit(3).Items;
+        for (var i = 0; i < Rounds; i++)
+        {
+            JobRef[] moved = [RefOf(jobs[1 + (i % 2)])];
+            _group.Apply(new MoveJobs("default", moved, "other"), new MoveJobs("default", moved, "q"));
+        }
+
+        Assert.InRange(_group.Engine.TicketBytes, 0, TicketBytesMax);
+        Assert.Equal(jobs.Select(static answer => answer.Seq), GrantAll().Order());
+    }
+
+    [Fact]
+    public void Tickets_that_arrive_cancelled_at_a_full_minute_are_dropped()
+    {
+        const int Minutes = Rounds / 500;
+        for (var minute = 1; minute <= Minutes; minute++)
+        {
+            Cancel(_group.Submit(500, new NewJob { DueMs = minute * 60_000 }).Items[1..]);
+            _group.ClockMs = minute * 60_000;
+            _group.Apply(new AdvanceTime(_group.ClockMs));
+        }
+
+        Assert.InRange(_group.Engine.TicketBytes, 0, TicketBytesMax);
+        Assert.Equal(Minutes, GrantAll().Length);
+    }
+
+    private static JobRef RefOf(Answer job) => new(JobIds.TextFromSeq(job.Seq));
+
+    private void Cancel(Answer[] jobs) => _group.Apply(new CancelJobs("default", [.. jobs.Select(RefOf)], false));
+
+    private long[] GrantAll()
+    {
+        _group.Grant();
+        return [.. _group.Effects.Granted.SelectMany(static block => block.Runs).Select(static run => run.Seq)];
+    }
+}
