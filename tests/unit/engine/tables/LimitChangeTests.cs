@@ -1,0 +1,84 @@
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>Applying a queue's new limits to many fairness keys delays no other timed work, and completes.</summary>
+public sealed class LimitChangeTests : IDisposable
+{
+    private const int Keys = 2 * Limits.UnitsPerEntry;
+
+    private readonly LimitedGroup _group = new();
+
+    public LimitChangeTests()
+    {
+        for (var key = 0; key < Keys; key++)
+        {
+            _group.Apply(new SubmitJobs("default", ["many"], [JobOf(key)]));
+        }
+    }
+
+    public void Dispose() => _group.Dispose();
+
+    [Fact]
+    public void A_change_of_the_queue_wide_limit_scans_no_keys()
+    {
+        _group.Apply(new PutQueue("default", "many", RunPolicy.Default) { Limits = new(new(5, default), default) });
+
+        Assert.Equal(ResultCode.Done, _group.Apply(new AdvanceTime(0)).Code);
+    }
+
+    [Fact]
+    public void The_key_scan_does_not_delay_a_start_deadline()
+    {
+        _group.Submit(1, new NewJob { Spec = new JobSpec { StartDeadlineMs = 1_000 } });
+        LimitKeys("many", 1);
+        _group.ClockMs = 1_000;
+
+        _group.Apply(new AdvanceTime(1_000));
+
+        Assert.Equal(1, _group.Engine.GetQueue(1).Expired);
+    }
+
+    [Fact]
+    public void Repeated_changes_of_one_queue_do_not_starve_another()
+    {
+        ThrottleOneJob();
+        LimitKeys("q", 2);
+        for (var i = 1; i <= 3; i++)
+        {
+            LimitKeys("many", i);
+            _group.Apply(new AdvanceTime(0));
+        }
+
+        Assert.Equal(1, _group.Grant());
+    }
+
+    [Fact]
+    public void A_change_during_the_scan_reaches_keys_that_were_already_scanned()
+    {
+        // The new key takes the first slot of the key table.
+        _group.Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(1))], Force: false));
+        ThrottleOneJob();
+        LimitKeys("many", 1);
+        _group.Apply(new AdvanceTime(0));
+
+        LimitKeys("q", 2);
+        while (_group.Apply(new AdvanceTime(0)).Code == ResultCode.Partial) { }
+
+        Assert.Equal(1, _group.Grant());
+    }
+
+    private static NewJob JobOf(int key) => new() { Spec = new JobSpec { Key = BitConverter.GetBytes(key) } };
+
+    private void ThrottleOneJob()
+    {
+        LimitKeys("q", 1);
+        _group.Submit(2, JobOf(0));
+        Assert.Equal(1, _group.Grant());
+        while (_group.Apply(new AdvanceTime(0)).Code == ResultCode.Partial) { }
+    }
+
+    private void LimitKeys(string queue, int concurrency) => _group.Apply(
+        new PutQueue("default", queue, RunPolicy.Default) { Limits = new(default, new(concurrency, default)) });
+}
