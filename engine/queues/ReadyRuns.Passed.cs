@@ -87,16 +87,31 @@ internal sealed partial class ReadyRuns
         && runs[slot].Session == session
         && runs[slot].Failure > 0;
 
-    /// <summary>Puts one run that others have passed over in front of its band, if this session may have it.</summary>
+    /// <summary>
+    /// Puts one run that others have passed over in front of its band, if this session may have it. Removes the empty
+    /// lines that it meets, because every lease walks this list.
+    /// </summary>
     private void OfferPassed(QueueState queue, SessionState session)
     {
-        for (var line = queue.FirstPassed; line > 0; line = _lines[line].NextOfKey)
+        ref var link = ref queue.FirstPassed;
+        for (var isOffered = false; link > 0 && !isOffered;)
         {
+            var line = link;
             if (TryPeek(line, out var head) && !MustPass(queue, session, in head, entry.ClockMs))
             {
                 _lines[line].Tickets.RemoveFirst(pool);
                 _lines[queue[head.Priority].Returned].Tickets.Append(pool, in head);
-                return;
+                isOffered = true;
+            }
+
+            if (_lines[line].Tickets.Count > 0)
+            {
+                link = ref _lines[line].NextOfKey;
+            }
+            else
+            {
+                link = _lines[line].NextOfKey;
+                _lines.Remove(line);
             }
         }
     }

@@ -1,0 +1,40 @@
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>The lines of jobs that sessions have passed over do not accumulate in a queue with a backlog.</summary>
+public sealed class PassedLineTests
+{
+    [Fact]
+    public void A_passed_over_line_is_removed_with_its_last_job()
+    {
+        using var group = new LimitedGroup();
+        group.Submit(100, new NewJob { Spec = new JobSpec { Priority = 7 } });
+        group.Submit(1);
+        var lines = group.ReadyLines;
+        for (var i = 0UL; i < 5; i++)
+        {
+            var session = (uint)group.Apply(new OpenSession(new SessionId(2, i), "default", ["q"], 60_000, "w")).Number;
+            var retried = LeaseOne(group, session, Verdict.Retry);
+            group.ClockMs = group.Engine.FindRun(retried)!.Value.DueMs;
+            group.Apply(new AdvanceTime(group.ClockMs));
+
+            Assert.NotEqual(retried, LeaseOne(group, session, Verdict.Success));
+            Assert.Equal(retried, LeaseOne(group, 1, Verdict.Success));
+            group.Apply(new ExpireSession(session, []));
+            group.Submit(1);
+        }
+
+        Assert.Equal(lines, group.ReadyLines);
+    }
+
+    private static long LeaseOne(LimitedGroup group, uint session, Verdict verdict)
+    {
+        group.Apply(new GrantLeases(session, 1, 1, long.MaxValue));
+        var block = Assert.Single(group.Effects.Granted);
+        var seq = block.Runs[0].Seq;
+        group.Apply(new AckRuns(session, default, 0, default, [new AckItem(seq, block.FirstToken, verdict, default)]));
+        return seq;
+    }
+}
