@@ -67,7 +67,10 @@ public readonly record struct QueueView(
     /// <summary>Open sessions that pull from the queue.</summary>
     public int Sessions { get; init; }
 
-    /// <summary>The last session that was opened for the queue; 0 for none. It may have ended.</summary>
+    /// <summary>
+    /// The last session that was opened for the queue or, if none is open, the last whose record was stored; 0 for
+    /// none. Sessions that never had a lease get one record per minute.
+    /// </summary>
     public uint LastSession { get; init; }
 }
 

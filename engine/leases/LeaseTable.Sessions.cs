@@ -9,6 +9,9 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class LeaseTable
 {
+    // Sessions that never had a lease get one record per queue in this time.
+    private const long IdleRecordIntervalMs = 60_000;
+
     private readonly SortedList<uint, SessionState> _sessions = [];
 
     // Open sessions, and sessions that ended within the last day.
@@ -123,15 +126,7 @@ internal sealed partial class LeaseTable
         }
 
         entry.Effects.Closed.Add(session.Number);
-        reads.Put(new SessionRecord
-        {
-            Number = session.Number,
-            Namespace = session.Namespace,
-            OpenedMs = session.OpenedMs,
-            ClosedMs = entry.ClockMs,
-            WorkerName = session.WorkerName,
-            WorkerVersion = session.WorkerVersion,
-        });
+        WriteRecord(session);
         _endedSessions.Enqueue((session.Id, session.Number, entry.SteadyMs));
         while (_endedSessions.TryPeek(out var oldest)
             && (_endedSessions.Count > Limits.EndedSessionsMax
@@ -143,6 +138,31 @@ internal sealed partial class LeaseTable
                 _sessionNumbers.Remove(oldest.Id);
             }
         }
+    }
+
+    // Every empty poll is a session. A session without leases is only shown as the last worker of its queues.
+    private void WriteRecord(SessionState session)
+    {
+        if (!session.HasHadLease
+            && Array.TrueForAll(session.Queues, queue => entry.SteadyMs < queues[queue].Look.NextIdleRecordMs))
+        {
+            return;
+        }
+
+        foreach (var queue in session.Queues)
+        {
+            queues[queue].NoteSessionRecord(session.Number, entry.SteadyMs + IdleRecordIntervalMs);
+        }
+
+        reads.Put(new SessionRecord
+        {
+            Number = session.Number,
+            Namespace = session.Namespace,
+            OpenedMs = session.OpenedMs,
+            ClosedMs = entry.ClockMs,
+            WorkerName = session.WorkerName,
+            WorkerVersion = session.WorkerVersion,
+        });
     }
 
     private bool IsSuspect(SessionState session) => session.Suspicion.HasFailures

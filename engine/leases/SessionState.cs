@@ -23,6 +23,9 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
     public int Leased { get; set; }
     public long LeasedBytes { get; set; }
 
+    /// <summary>Whether the session ever had a lease, so that the history of a job may refer to it.</summary>
+    public bool HasHadLease { get; set; }
+
     /// <summary>The session is ending, but its leases did not fit into one log entry. It gets no new leases.</summary>
     public bool IsExpiring { get; set; }
 
@@ -52,6 +55,7 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
         IsInOrder = fields.Pass(IsInOrder);
         Leased = fields.Pass(Leased);
         LeasedBytes = fields.Pass(LeasedBytes);
+        HasHadLease = fields.Pass(HasHadLease);
         IsExpiring = fields.Pass(IsExpiring);
         IsSlotsOnly = fields.Pass(IsSlotsOnly);
         Turn = fields.Pass(Turn);

@@ -28,6 +28,8 @@ internal struct QueueRow : IRow
     public RateGate Gate;
     public LatestSessions Successes;
     public LatestSessions Openings;
+    public long NextIdleRecordMs;
+    public uint LastRecordedSession;
     public int Sessions;
     public int Schedules;
     public int FollowUps;
@@ -61,6 +63,8 @@ internal struct QueueRow : IRow
         fields.Pass(ref Gate.FullAt);
         Successes.PassFields(ref fields);
         Openings.PassFields(ref fields);
+        fields.Pass(ref NextIdleRecordMs);
+        fields.Pass(ref LastRecordedSession);
         fields.Pass(ref Sessions);
         fields.Pass(ref Schedules);
         fields.Pass(ref FollowUps);

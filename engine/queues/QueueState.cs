@@ -111,6 +111,12 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
 
     public void KeepUntil(long ms) => Row.KeptMs = Math.Max(Row.KeptMs, ms);
 
+    /// <summary>A session of this queue has closed, and its record was stored.</summary>
+    /// <param name="session">The session's number.</param>
+    /// <param name="nextIdleRecordMs">From when a session without leases gets a record, on the steady clock.</param>
+    public void NoteSessionRecord(uint session, long nextIdleRecordMs) =>
+        (Row.LastRecordedSession, Row.NextIdleRecordMs) = (session, nextIdleRecordMs);
+
     /// <summary>The first line of runs that a session has passed over; 0 or less for none.</summary>
     public ref int FirstPassed => ref Row.FirstPassed;
 
@@ -265,7 +271,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
             Schedules = row.Schedules,
             FollowUps = row.FollowUps,
             Sessions = row.Sessions,
-            LastSession = row.Openings.Latest,
+            LastSession = row.Sessions > 0 ? row.Openings.Latest : row.LastRecordedSession,
         };
     }
 }

@@ -1,0 +1,45 @@
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>An empty poll opens and closes a session. The store does not get a record for each of them.</summary>
+public sealed class SessionRecordTests : IDisposable
+{
+    private readonly LimitedGroup _group = new();
+
+    public void Dispose() => _group.Dispose();
+
+    [Fact]
+    public void Empty_polls_store_one_record_per_minute()
+    {
+        var sessions = new List<uint>();
+        for (; _group.ClockMs < 180_000; _group.ClockMs += 1_000)
+        {
+            sessions.Add(Poll());
+        }
+
+        Assert.Equal(3, _group.Store.SessionsCount);
+        Assert.Equal(sessions[120], _group.Engine.GetQueue(2).LastSession);
+    }
+
+    [Fact]
+    public void Every_session_that_had_a_lease_is_stored()
+    {
+        for (var i = 0; i < 3; i++)
+        {
+            _group.Apply(new SubmitJobs("default", ["polled"], [default]));
+            Poll();
+        }
+
+        Assert.Equal(3, _group.Store.SessionsCount);
+    }
+
+    private uint Poll()
+    {
+        var id = new SessionId(2, (ulong)_group.Engine.LastIndex);
+        var session = (uint)_group.Apply(new OpenSession(id, "default", ["polled"], 60_000, "poller")).Number;
+        _group.Apply(new GrantLeases(session, 1, 1, long.MaxValue), new ExpireSession(session, []));
+        return session;
+    }
+}
