@@ -23,7 +23,7 @@ internal sealed class TimeSteps(
     {
         get
         {
-            var next = IsUnfinished ? 0 : runs.Wheel.NextDue;
+            var next = IsUnfinished || history.HasExpiredPayloads() ? 0 : runs.Wheel.NextDue;
             foreach (var part in parts)
             {
                 next = Math.Min(next, part.NextDueMs);
@@ -42,6 +42,7 @@ internal sealed class TimeSteps(
             return Result.Of(ResultCode.Partial, runs.Wheel.Time);
         }
 
+        var fromMs = runs.Wheel.Time;
         var target = Math.Clamp(Math.Min(advance.ToMs, entry.ClockMs), runs.Wheel.Time, Ticket.DueMax);
         if (target > runs.Wheel.Time && entry.UnitsLeft > 0)
         {
@@ -51,7 +52,7 @@ internal sealed class TimeSteps(
         }
 
         var isDone = runs.Wheel.Time == target && Array.TrueForAll(parts, static part => part.DoDueWork());
-        history.ForgetPayloads();
+        history.ForgetPayloads(runs.Wheel.Time - fromMs);
         Array.ForEach(cleanups, static cleanup => cleanup());
         return Result.Of(isDone ? ResultCode.Done : ResultCode.Partial, runs.Wheel.Time);
     }

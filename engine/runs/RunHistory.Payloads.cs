@@ -11,7 +11,8 @@ internal sealed partial class RunHistory
 {
     // Each end adds at most one dead run, so the lists shrink.
     private const int ForgottenPerEnd = 2;
-    private const int QueuesPerAdvance = 16;
+    private const int QueuesPerAdvanceMin = 16;
+    private const int QueuesPerAdvanceMax = 16_384;
     private const int ForgottenPerAdvance = 1_000;
 
     private readonly SeqBits _deadPayloads = new();
@@ -87,11 +88,30 @@ internal sealed partial class RunHistory
         }
     }
 
+    /// <summary>Whether the next queue in turn has an expired payload, so that another step is due.</summary>
+    public bool HasExpiredPayloads()
+    {
+        var queue = queues.Count == 0 ? null : queues[(uint)(NextQueue % queues.Count) + 1];
+        for (var i = 0; i < queue?.DeadRuns?.Count; i++)
+        {
+            if (queue.DeadRuns[i].TryPeek(out var run) && IsExpired(queue, queue.DeadRuns[i].Hours, in run))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Forgets some expired payloads, of a few queues in turn.</summary>
-    public void ForgetPayloads()
+    /// <param name="advancedMs">
+    /// How far time advanced. One queue is visited per millisecond, because an idle cluster advances once a minute.
+    /// </param>
+    public void ForgetPayloads(long advancedMs)
     {
         var left = ForgottenPerAdvance;
-        for (var i = 0; i < Math.Min(QueuesPerAdvance, queues.Count) && left > 0; i++)
+        var visits = Math.Min(Math.Clamp(advancedMs, QueuesPerAdvanceMin, QueuesPerAdvanceMax), queues.Count);
+        for (var i = 0; i < visits && left > 0; i++)
         {
             NextQueue %= queues.Count;
             left -= ForgetPayloads(queues[(uint)NextQueue + 1], left);
@@ -160,6 +180,6 @@ internal sealed partial class RunHistory
             NumberInQueue = run.NumberInQueue,
             NumberInGroup = run.NumberInGroup,
         };
-        return !Existence.Holds(in end, entry.SteadyMs, queue.OutcomeFloor, OutcomeFloor);
+        return !Existence.Holds(in end, entry.SteadyMs, queue.Look.OutcomeFloor, OutcomeFloor);
     }
 }
