@@ -58,7 +58,8 @@ internal sealed partial class QueueTable
         ? []
         : _leaving.Select(static each => each.Queue).Where(queue => this[queue].Namespace == space.Number);
 
-    private void ForgetDeleted()
+    /// <summary>Releases some of the deleted queues whose history has expired.</summary>
+    public void ForgetDeleted()
     {
         for (var i = 0; i < ForgottenPerCommand && _leaving.Count > 0 && _leaving.Min.AtMs <= entry.SteadyMs; i++)
         {
