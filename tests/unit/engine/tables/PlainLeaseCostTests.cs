@@ -1,0 +1,36 @@
+using System.Diagnostics;
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>A job change gives rows to all plain leases. That must take linear time.</summary>
+public sealed class PlainLeaseCostTests
+{
+    [Fact]
+    [Trait("Takes", "long")]
+    public void A_cancel_among_many_lease_blocks_costs_less_than_granting_them()
+    {
+        const int Sessions = 75;
+        const int Blocks = 4_000;
+        using var group = new LimitedGroup();
+        var granting = Stopwatch.StartNew();
+        for (var i = 0UL; i < Sessions; i++)
+        {
+            var session = (uint)group.Apply(new OpenSession(new SessionId(2, i), "default", ["q"], 60_000, "w")).Number;
+            for (var block = 0; block < Blocks; block++)
+            {
+                group.Submit(1);
+                group.Apply(new GrantLeases(session, Blocks, Blocks, long.MaxValue));
+            }
+        }
+
+        granting.Stop();
+        Assert.Equal(Sessions * Blocks, group.Engine.LeasedCount);
+
+        var cancelling = Stopwatch.StartNew();
+        group.Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(1))], Force: false));
+
+        Assert.InRange(cancelling.Elapsed, TimeSpan.Zero, granting.Elapsed);
+    }
+}
