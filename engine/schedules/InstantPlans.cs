@@ -63,8 +63,11 @@ internal sealed class InstantPlans(
             Skip(slot, in skipped, step.SkippedDays);
         }
 
+        // The leader plans the occurrences again that exceed the byte budget.
         var taken = 0;
-        while (taken < step.Instants.Length && TryTake(slot, in step, in step.Instants[taken]))
+        while (taken < step.Instants.Length
+            && (taken < ScheduleTable.InstantsAhead || entry.ScheduleBytesLeft > 0)
+            && TryTake(slot, in step, in step.Instants[taken]))
         {
             taken++;
         }

@@ -341,7 +341,7 @@ internal sealed partial class ScheduleEndpoint(ILeader node) : ScheduleService.S
 
     /// <summary>
     /// Proposes changes of schedules. A schedule whose due instants are still being planned is proposed again after
-    /// that. So is one with more runs to stop than fit into one entry.
+    /// that. So is one with more runs to stop or rewrite than fit into one entry.
     /// </summary>
     private async Task SettledAsync(
         ScheduleResult[] results, List<int> positions, string space, Func<int, string> nameOf,
@@ -360,9 +360,11 @@ internal sealed partial class ScheduleEndpoint(ILeader node) : ScheduleService.S
                 var answer = applied.Result.Items[i];
                 var queue = proposed is PutSchedules put ? put.Queues[put.Schedules[i].Job.Queue] : null;
                 results[positions[i]] = ResultOf(nameOf(positions[i]), space, queue, in answer);
-                if (answer.Code == ResultCode.NotSettled && node.Refusal is { } refusal)
+                var needsDisk = answer.Code == ResultCode.NotSettled
+                    || (answer.Code == ResultCode.Partial && proposed is PutSchedules);
+                if (needsDisk && node.Refusal is { } refusal)
                 {
-                    // Schedules get no instants now, so waiting would not help.
+                    // Schedules get no instants now, so waiting would not help. Earlier puts may have filled the disk.
                     results[positions[i]] = new ScheduleResult { Error = refusal.ToItem() };
                 }
                 else if (answer.Code == ResultCode.Partial

@@ -65,6 +65,7 @@ public sealed class Judge
         _state.RemoveBatches(batch => batch.HasExpired(_state.SteadyMs) && !_state.OwedBy(batch).Any());
         _state.Changed.Clear();
         _state.GoneSchedules.Clear();
+        _schedules.BeginEntry();
         var reader = new EffectsReader(effects);
         for (var i = 0; i < commands.Length; i++)
         {

@@ -11,6 +11,11 @@ internal sealed class ScheduleCommandRules(ModelState state)
 
     private readonly ScheduleMoves _moves = new(state);
 
+    // Bytes of schedule runs that the current entry has stored.
+    private long _storedBytes;
+
+    public void BeginEntry() => _storedBytes = 0;
+
     public void Check(
         Command command, Result result, EffectsReader effects, RecordRules records,
         Func<long, ScheduleView?> findSchedule)
@@ -89,15 +94,21 @@ internal sealed class ScheduleCommandRules(ModelState state)
         for (var i = 0; i < put.Schedules.Length; i++)
         {
             var name = Text(put.Schedules[i].Name);
+            if (i > 0 && result.Items[i - 1].Code == ResultCode.Partial)
+            {
+                ExpectAnswer(result.Items[i], ResultCode.Partial, null, $"put of '{name}'");
+                continue;
+            }
+
             var known = state.Schedules.GetValueOrDefault((put.Namespace, name));
             var code = Put(space, known, in put.Schedules[i], put.Queues[put.Schedules[i].Job.Queue], records);
             var now = state.Schedules.GetValueOrDefault((put.Namespace, name));
-            ExpectAnswer(result.Items[i], code, code == space.WhyNoQueue ? null : now, $"put of '{name}'");
+            var hasRevision = code != space.WhyNoQueue && code != ResultCode.Partial;
+            ExpectAnswer(result.Items[i], code, hasRevision ? now : null, $"put of '{name}'");
         }
     }
 
-    private ResultCode Put(
-        ModelNamespace space, ModelSchedule? known, in ScheduleSpec spec, string queueName, RecordRules records)
+    private ResultCode Admit(ModelNamespace space, ModelSchedule? known, in ScheduleSpec spec)
     {
         if (known is not null && known.Spec.Job.ContentHash == spec.Job.ContentHash)
         {
@@ -112,6 +123,18 @@ internal sealed class ScheduleCommandRules(ModelState state)
         if (known is null && state.Schedules.Keys.Count(key => key.Namespace == space.Name) >= space.Limits.Schedules)
         {
             return ResultCode.ScheduleQuota;
+        }
+
+        var isDeferred = known is { Waiting.Count: > 0 } && _storedBytes >= Limits.SubmitBytesMax;
+        return isDeferred ? ResultCode.Partial : ResultCode.Done;
+    }
+
+    private ResultCode Put(
+        ModelNamespace space, ModelSchedule? known, in ScheduleSpec spec, string queueName, RecordRules records)
+    {
+        if (Admit(space, known, in spec) is not ResultCode.Done and var refusal)
+        {
+            return refusal;
         }
 
         if (space.FindOrCreate(queueName, state) is not { } queue)
@@ -405,11 +428,12 @@ internal sealed class ScheduleCommandRules(ModelState state)
             Skip(schedule, in skipped, step.SkippedDays ?? []);
         }
 
-        foreach (var planned in step.Instants)
+        foreach (var (taken, planned) in step.Instants.Index())
         {
             var isMissed = planned.Kind != InstantKind.OnTime;
             var comesNow = (planned.DueMs <= state.ClockMs || isMissed) && schedule.Armed.Count == 0;
-            if (schedule.IsExhausted || (!comesNow && schedule.Armed.Count == 2))
+            if (schedule.IsExhausted || (!comesNow && schedule.Armed.Count == 2)
+                || (taken >= 2 && _storedBytes >= Limits.SubmitBytesMax))
             {
                 return ResultCode.Done;
             }
@@ -474,6 +498,7 @@ internal sealed class ScheduleCommandRules(ModelState state)
     private ModelRun Prepare(ModelSchedule schedule, in PlannedInstant instant, long submittedMs)
     {
         var seq = ++state.LastSeq;
+        _storedBytes += 256 + schedule.Spec.Job.Spec.Bytes;
         return new ModelRun
         {
             Seq = seq,
