@@ -10,6 +10,8 @@ internal sealed partial class ClientActor
 {
     private const string Batch = "bills";
 
+    private static readonly TimeSpan RetentionMin = TimeSpan.FromHours(Engine.Limits.SuccessKeptHours);
+
     private async Task LiveAsync()
     {
         var chance = new Chance(_world.Options.Seed, _client.Namespace);
@@ -86,6 +88,12 @@ internal sealed partial class ClientActor
         catch (SchedException error) when (error.Reason == SchedReasons.BatchDone)
         {
             // An earlier life has cancelled it, or its jobs were faster.
+            return true;
+        }
+        catch (SchedException error) when (error.Reason == SchedReasons.BatchNotFound && Now >= RetentionMin.Ticks)
+        {
+            // The batch had finished, and its retention passed during a sleep before this call was answered. A run
+            // without a sleep is shorter than any retention, so there a missing batch is still a failure.
             return true;
         }
         catch (SchedException error) when (error.Reason == SchedReasons.NamespaceNotFound)
