@@ -88,9 +88,12 @@ public sealed class SessionConnection
     /// <summary>Gives leases back.</summary>
     /// <param name="started">The tokens that the worker reports as started, in addition to its earlier reports.</param>
     /// <param name="isPrefetched">See <see cref="ReleaseRuns.IsPrefetched"/>.</param>
-    public async Task ReleaseAsync(RunRef[] runs, IEnumerable<long> started, bool isPrefetched)
+    public async Task ReleaseAsync(RunRef[] runs, IReadOnlyList<long> started, bool isPrefetched)
     {
         ThrowIfReplaced();
+
+        // The session remembers the marks in case the release is not committed, but only those of live leases.
+        _keeper.Mark(_session, started);
         long[] tokens = [.. runs.Select(static run => run.Token.Value)];
         _session.GivenBack.UnionWith(tokens);
         try

@@ -392,9 +392,6 @@ internal sealed partial class WorkerConnection(
     {
         Faults.ThrowIf(WorkerMessages.FaultOf(release));
         long[] started = [.. release.Items.Where(static item => item.Started).Select(static item => item.Token)];
-
-        // The session remembers the marks in case the release is not committed, but only those of live leases.
-        session.Started(started);
         await session.ReleaseAsync(WorkerMessages.RunsOf(release), started, release.Prefetched);
     }
 

@@ -28,4 +28,34 @@ public sealed class OneStartTests : IDisposable
         Assert.Equal(0, _shell.Read(static engine => engine.LiveCount));
         Assert.Equal(1, _shell.Read(static engine => engine.GetQueue(1).Unknown));
     }
+
+    [Fact]
+    public void A_release_reports_started_handlers_even_if_their_leases_have_ended()
+    {
+        // With this many marks the session drops those that belong to no lease.
+        const int Jobs = 20;
+        var (leases, releases) = (new List<RunRef>(), new List<ReleaseRuns>());
+        _shell.Applied += applied =>
+        {
+            leases.AddRange(applied.Effects.Granted.SelectMany(
+                static block => block.Runs.Select((run, i) => new RunRef(run.Seq, block.FirstToken.Plus(i)))));
+            releases.AddRange(applied.Entry.Commands.OfType<ReleaseRuns>());
+        };
+
+        _shell.Run(async () =>
+        {
+            var worker = await _shell.OpenAsync("default", "mail", Jobs, prefetch: 0, TimeSpan.FromHours(1));
+            await _shell.SubmitAsync("default", "mail", Jobs);
+            await _shell.PauseAsync(TimeSpan.FromSeconds(1));
+            await worker.Session.AckAsync(
+                FencingToken.None, 0, default,
+                [.. leases.Select(static lease => new AckItem(lease.Seq, lease.Token, Verdict.Fail, default))]);
+
+            await worker.Session.ReleaseAsync(
+                [.. leases], [.. leases.Select(static lease => lease.Token.Value)], isPrefetched: false);
+        });
+
+        Assert.Equal(Jobs, leases.Count);
+        Assert.Equal(leases.Select(static lease => lease.Token), Assert.Single(releases).Started);
+    }
 }
