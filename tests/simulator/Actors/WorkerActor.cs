@@ -8,12 +8,16 @@ namespace Sched.Tests.Simulator.Actors;
 /// <summary>One life of a worker program: the real worker, with handlers that behave randomly.</summary>
 internal sealed class WorkerActor : IJobObserver
 {
+    // After this many consecutive failures the cluster may withhold jobs from a worker: see docs/state-machine.md.
+    private const int QuarantineFailures = 5;
+
     private readonly World _world;
     private readonly Process _process;
     private readonly string _space;
     private readonly string[] _queues;
     private readonly CancellationTokenSource _stop = new();
     private int _running;
+    private int _consecutiveFailures;
 
     public WorkerActor(World world, Process process)
         : this(world, process, "default", World.Queues)
@@ -25,8 +29,9 @@ internal sealed class WorkerActor : IJobObserver
 
     public Process Process => _process;
 
-    /// <summary>True if it could run any job now.</summary>
-    public bool IsIdle => _process.IsAlive && KnownTypes is null && _running == 0;
+    /// <summary>True if it could run any job now, and the cluster has no reason to withhold one.</summary>
+    public bool IsIdle =>
+        _process.IsAlive && KnownTypes is null && _running == 0 && _consecutiveFailures < QuarantineFailures;
 
     private string[]? KnownTypes => _process.Name == "w2" ? ["simulated", "another"] : null;
 
@@ -56,6 +61,12 @@ internal sealed class WorkerActor : IJobObserver
     public void OnAckAccepted(JobContext job, JobVerdict verdict)
     {
         _world.Saw(new VerdictTaken(_world.Timeline.Now, job.ExecutionId, job.FencingToken, VerdictOf(verdict)));
+        _consecutiveFailures = verdict switch
+        {
+            JobVerdict.Success => 0,
+            JobVerdict.Retry or JobVerdict.Fail => _consecutiveFailures + 1,
+            _ => _consecutiveFailures,
+        };
         if (verdict == JobVerdict.UnsupportedType)
         {
             _world.Refused(job.ExecutionId, _process.Name);

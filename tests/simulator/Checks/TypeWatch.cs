@@ -6,6 +6,12 @@ namespace Sched.Tests.Simulator.Checks;
 /// Checks that a run whose type a worker does not know gets to another worker that knows it. It may return to the first
 /// one if a new leader has not learnt of the refusal, but not repeatedly while the other worker is idle.
 /// </summary>
+/// <remarks>
+/// A worker whose last five jobs failed does not count as idle. While another worker succeeds, the cluster withholds
+/// single-attempt jobs from it for up to five minutes, and delays its other jobs. That is right even if it is the only
+/// worker that knows a type: a rejection by type uses no attempt and only delays the job, whereas a broken worker would
+/// use up the job's only attempt. The delay is bounded, and the check that all jobs finish still applies.
+/// </remarks>
 internal sealed class TypeWatch(World world)
 {
     // The maximum in two hundred seeds was three. If refusals were forgotten, one seed in sixteen would exceed this.
