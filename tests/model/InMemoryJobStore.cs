@@ -17,6 +17,9 @@ public sealed class InMemoryJobStore : IJobStore
     public int OutcomesCount => _tables.Outcomes.Count;
     public int SessionsCount => _sessions.Count;
 
+    /// <summary>The numbers of all job records.</summary>
+    public IEnumerable<long> JobSeqs => _tables.Jobs.Keys;
+
     /// <summary>How often jobs were stored together.</summary>
     public int Blocks { get; private set; }
 

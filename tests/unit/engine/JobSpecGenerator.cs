@@ -1,6 +1,8 @@
+using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text;
 using Sched.Engine;
+using Sched.Wire.Format;
 
 namespace Sched.Tests.Engine;
 
@@ -30,7 +32,7 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
                 Unique = random.Next(10) == 0 ? Unique() : null,
                 OnSuccess = random.Next(15) == 0 ? "thanks"u8.ToArray() : default(ReadOnlyMemory<byte>),
                 OnDead = random.Next(15) == 0 ? "sorry"u8.ToArray() : default(ReadOnlyMemory<byte>),
-                Body = new byte[random.Next(4) == 0 ? random.Next(bytesMax) : random.Next(40)],
+                Body = BodyOf("t", Payload(random.Next(4) == 0 ? random.Next(bytesMax) : random.Next(40))),
             },
         };
         if (random.Next(4) == 0)
@@ -67,23 +69,26 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
             BitConverter.TryWriteBytes(later.AsSpan(i * JobBlock.LaterBytes), random.Next(90_000));
         }
 
-        var lengths = new ushort[count];
+        var (lengths, bodies) = (new ushort[count], new ArrayBufferWriter<byte>());
         foreach (ref var length in lengths.AsSpan())
         {
-            length = (ushort)random.Next(random.Next(9) == 0 ? 900 : 9);
+            var before = bodies.WrittenCount;
+            JobBody.WritePayload(bodies, Payload(random.Next(random.Next(9) == 0 ? 900 : 9)), owner: 0);
+            length = (ushort)(bodies.WrittenCount - before);
         }
 
+        var common = JobBody.BeforePayload(BodyOf(new string('t', first.Spec.Body.Length), []), owner: 0);
         return new JobBlock
         {
             IdHigh = SeriesHigh,
             IdLow = SeriesLow + (uint)(random.Next(ids) * 1_024) + (uint)(random.Next(count > 512 ? 1 : 3) * 256),
             DueMs = first.DueMs,
             DueIsDelay = first.DueIsDelay,
-            Spec = first.Spec with { Unique = null },
+            Spec = first.Spec with { Unique = null, Body = common },
             Hashes = hashes,
             Later = random.Next(2) == 0 ? later : default(ReadOnlyMemory<byte>),
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
-            Bodies = new byte[lengths.Sum(static length => length)],
+            Bodies = bodies.WrittenMemory,
         };
     }
 
@@ -125,4 +130,14 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
         98 => (1L << 40) - 1 + random.Next(2),
         _ => random.NextInt64(1L << 40),
     };
+
+    // The engine never reads a body, but the store's compaction does.
+    private static ReadOnlyMemory<byte> BodyOf(string type, byte[] payload)
+    {
+        var body = new ArrayBufferWriter<byte>();
+        new JobBody(type, "", [], [], payload).Write(body);
+        return body.WrittenMemory;
+    }
+
+    private static byte[] Payload(int bytes) => [.. Enumerable.Repeat((byte)bytes, bytes)];
 }

@@ -1,0 +1,87 @@
+using Sched.Engine;
+using Sched.Store;
+using Sched.Tests.Engine;
+using Sched.Tests.Format;
+using Sched.Wire.Format;
+using Xunit;
+
+namespace Sched.Tests.Store;
+
+/// <summary>
+/// Checks that the real store returns every record that the engine still needs or that a client can still read. Other
+/// records may be present or absent.
+/// </summary>
+internal sealed class RecordComparison(MemoryReplica reference, JobReader actual)
+{
+    private delegate void Read<TKey, TRecord>(ReadOnlySpan<TKey> keys, Span<TRecord> found);
+
+    private JobEngine Engine => reference.Engine;
+
+    /// <summary>Returns the number of jobs whose records were compared.</summary>
+    public int Run()
+    {
+        var compared = 0;
+        foreach (var seq in reference.Store.JobSeqs)
+        {
+            var outcome = One<long, OutcomeRecord>(reference.Store.ReadOutcomes, seq);
+            var (isNeeded, isVisible) = (Engine.NeedsJob(seq), Engine.Exists(in outcome));
+            if (isNeeded || isVisible)
+            {
+                CompareJob(seq, hasPayload: isNeeded);
+                compared++;
+            }
+
+            if (isVisible)
+            {
+                AssertEqual(outcome, One<long, OutcomeRecord>(actual.ReadOutcomes, seq), $"outcome of job {seq}");
+                CompareAttempts(outcome.LastAttempt);
+            }
+        }
+
+        foreach (var period in reference.Store.Periods.Values.Where(period => Engine.SteadyMs < period.ExpiresMs))
+        {
+            AssertEqual(period, One<PeriodKey, PeriodRecord>(actual.ReadPeriods, period.Key), $"{period.Key}");
+        }
+
+        return compared;
+    }
+
+    private void CompareJob(long seq, bool hasPayload)
+    {
+        var job = One<long, JobRecord>(reference.Store.ReadJobs, seq);
+        AssertEqual(Required(job), Required(One<long, JobRecord>(actual.ReadJobs, seq)), $"record of job {seq}");
+
+        var key = JobIds.KeyOf(JudgedEngine.Genesis.HashKey, job.Namespace, job.Id.Span);
+        if (One<NameKey, NameRecord>(reference.Store.ReadNames, key) is var name && name.Seq == seq)
+        {
+            AssertEqual(name, One<NameKey, NameRecord>(actual.ReadNames, key), $"name of job {seq}");
+        }
+
+        // The content hash is compared in the name's record. Only jobs of a block repeat it in their own.
+        JobRecord Required(JobRecord record) => record with
+        {
+            ContentHash = 0,
+            Spec = hasPayload ? record.Spec : record.Spec with { Body = JobBody.Kept(record.Spec.Body) },
+        };
+    }
+
+    private void CompareAttempts(FencingToken token)
+    {
+        while (token != FencingToken.None)
+        {
+            var attempt = One<FencingToken, AttemptRecord>(reference.Store.ReadAttempts, token);
+            AssertEqual(attempt, One<FencingToken, AttemptRecord>(actual.ReadAttempts, token), $"attempt {token}");
+            token = attempt.Previous;
+        }
+    }
+
+    private static void AssertEqual<T>(T expected, T found, string what) =>
+        Assert.True(Alike.Are(expected, found), $"The {what} differs.\nExpected: {expected}\nFound: {found}");
+
+    private static TRecord One<TKey, TRecord>(Read<TKey, TRecord> read, TKey key)
+    {
+        var found = new TRecord[1];
+        read([key], found);
+        return found[0];
+    }
+}

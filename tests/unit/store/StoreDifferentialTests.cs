@@ -1,0 +1,45 @@
+using Sched.Tests.Engine;
+using Xunit;
+
+namespace Sched.Tests.Store;
+
+/// <summary>
+/// An engine on the real store behaves like an engine that keeps every record in memory, whenever the store is
+/// compacted, checkpointed or restarted. The commands come from <see cref="CommandGenerator"/>.
+/// </summary>
+public sealed class StoreDifferentialTests
+{
+    private const int CheckpointsPerList = 12;
+
+    [Theory, Seeds(10)]
+    public async Task Compaction_checkpoints_and_restarts_change_no_answer_and_lose_no_needed_record(int seed)
+    {
+        var entries = RandomList.Run(seed);
+        var random = new Random(seed);
+        using var reference = new MemoryReplica();
+        await using var replica = new DiskReplica();
+        var (compared, restarts) = (0, 0);
+
+        foreach (var entry in entries)
+        {
+            Assert.True(reference.Apply(entry) == replica.Apply(entry), $"The digests differ after {entry}");
+            var draw = random.Next(entries.Count);
+            if (draw < CheckpointsPerList)
+            {
+                compared += new RecordComparison(reference, replica.Reader).Run();
+                await replica.CheckpointAsync(withIndex: random.Next(3) == 0);
+                replica.StartCompaction();
+            }
+            else if (draw < CheckpointsPerList * 3 / 2)
+            {
+                await replica.RestartAsync();
+                Assert.Null(SnapshotBytes.Of(reference.Engine).FirstDifference(replica.Snapshot));
+                compared += new RecordComparison(reference, replica.Reader).Run();
+                restarts++;
+            }
+        }
+
+        Assert.Null(SnapshotBytes.Of(reference.Engine).FirstDifference(replica.Snapshot));
+        Assert.All([compared, restarts, replica.Compactions], static count => Assert.True(count > 0));
+    }
+}
