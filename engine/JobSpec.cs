@@ -41,8 +41,8 @@ public readonly record struct JobSpec
     /// <summary>Bytes of the body that are not in <see cref="Body"/>, in a job of a <see cref="JobBlock"/>.</summary>
     internal int BodyBytesLeft { get; init; }
 
-    /// <summary>⌈log₂ of the payload's bytes⌉.</summary>
-    internal int SizeClass => Ticket.SizeClassOf(Body.Length + BodyBytesLeft);
+    /// <summary>⌈log₂ of the job's bytes⌉, including its follow-ups, which are stored and read with it.</summary>
+    internal int SizeClass => Ticket.SizeClassOf(Bytes + BodyBytesLeft);
 
     /// <summary>The same with memory of its own, if this one refers to a larger buffer.</summary>
     public JobSpec Copy() => this with

@@ -32,7 +32,7 @@ internal sealed partial class Submits
         var (bytes, lastMs) = (0L, 0L);
         for (var i = 0; i < jobs.Count; i++)
         {
-            bytes += 1L << Ticket.SizeClassOf(jobs.BodyBytesAt(i));
+            bytes += 1L << Ticket.SizeClassOf(jobs.BytesAt(i));
             lastMs = Math.Max(lastMs, jobs.LaterAt(i));
         }
 

@@ -10,7 +10,8 @@ internal static class AlikeJobs
     // Fewer jobs are stored one by one anyway.
     private const int CountMin = 64;
 
-    // A part of a block must fit a log entry, and take no more work than single jobs would.
+    // A part of a block must fit a log entry, and store no more than an entry with single jobs would. So the common
+    // fields count once for each job.
     private const int BytesPerPart = 200 * 1024;
 
     /// <summary>Returns the block if the engine can accept it, else null.</summary>
@@ -24,7 +25,7 @@ internal static class AlikeJobs
         var bytes = 0;
         for (var i = 0; i < jobs.Count; i++)
         {
-            bytes = (i % JobBlock.PartJobs == 0 ? jobs.Spec.Bytes : bytes) + jobs.BodyBytesAt(i);
+            bytes = (i % JobBlock.PartJobs == 0 ? 0 : bytes) + jobs.BytesAt(i);
             if (bytes > BytesPerPart)
             {
                 return null;

@@ -83,5 +83,5 @@ internal sealed class ModelNamespace(string name)
             : ResultCode.Done;
     }
 
-    private static long BytesOf(NewJob job) => Math.Max(1, BitOperations.RoundUpToPowerOf2((uint)job.Spec.Body.Length));
+    private static long BytesOf(NewJob job) => Math.Max(1, BitOperations.RoundUpToPowerOf2((uint)job.Spec.Bytes));
 }

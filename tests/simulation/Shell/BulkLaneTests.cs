@@ -69,6 +69,26 @@ public sealed class BulkLaneTests
         Assert.Equal(JobsMax, AddUntilFull("busy"));
     }
 
+    [Fact]
+    public void A_block_weighs_as_much_as_its_jobs()
+    {
+        const int Jobs = 64;
+        var common = new byte[1_000];
+        var block = new SubmitBlock("busy", "default", new JobBlock
+        {
+            IdHigh = 0,
+            IdLow = 0,
+            DueMs = 0,
+            Spec = new JobSpec { Body = common, Key = common, OnSuccess = common, OnDead = common },
+            Hashes = new byte[Jobs * JobBlock.HashBytes],
+            Lengths = new byte[Jobs * JobBlock.LengthBytes],
+            Bodies = default,
+        });
+
+        var singly = new Proposal(1, "test", block.Split()).Bytes;
+        Assert.InRange(new Proposal(2, "test", block).Bytes, Jobs * 4 * common.Length, singly);
+    }
+
     private List<string> Fill()
     {
         var entry = new PendingEntry(1, 0, new EntryWriter());

@@ -85,6 +85,14 @@ public sealed class LargeRequestTests : IDisposable
     }
 
     [Fact]
+    public void The_follow_ups_of_a_batch_count_towards_the_memory_limit_of_waiting_commands()
+    {
+        var batch = new NewJob { Spec = new JobSpec { OnSuccess = Payload } };
+
+        Assert.InRange(new Proposal(1, "test", new OpenBatch("default", batch)).Bytes, Payload.Length, int.MaxValue);
+    }
+
+    [Fact]
     public void Commands_that_cannot_be_divided_fit_an_entry()
     {
         var pauses = new Pauses([.. Enumerable.Repeat(long.MaxValue, Limits.PausesMax)]);

@@ -106,6 +106,19 @@ public sealed class AlikeJobsTests
         })));
     }
 
+    [Fact]
+    public void Jobs_that_store_more_than_a_log_entry_holds_are_not_joined()
+    {
+        var (jobs, requests) = (Jobs(isDelay: true), Requests(hasOwner: false));
+
+        Assert.Null(AlikeJobs.TryJoin(Array.ConvertAll(jobs, job =>
+        {
+            job.OnSuccess = new V1.JobSpec { Type = "next", Payload = ByteString.CopyFrom(new byte[4_000]) };
+            Assert.Null(requests.Read(job, "job", out var single));
+            return single;
+        })));
+    }
+
     private static V1.JobSpec[] Jobs(bool isDelay) =>
         [.. Enumerable.Range(0, Count).Select(i =>
         {
