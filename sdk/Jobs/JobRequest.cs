@@ -18,6 +18,12 @@ public sealed record JobRequest
     /// </summary>
     private V1.JobSpec Message { get; init; } = new();
 
+    /// <summary>
+    /// Whether the client generates the job's ID. It never does for a job of a batch, because a program that restarts
+    /// would add the job again; the cluster rejects such a job instead.
+    /// </summary>
+    internal bool NeedsGeneratedId => Message.Id.Length == 0 && Message.Batch.Length == 0;
+
     /// <summary>The payload, as a type that is compared by value.</summary>
     private ByteString Content { get; init; } = ByteString.Empty;
 
@@ -266,5 +272,11 @@ public sealed record JobRequest
     /// <summary>Whether both can be in one block. The message has every field that a job will ever have.</summary>
     internal bool IsLike(JobRequest other) =>
         ReferenceEquals(this, other)
-        || ((Due is null) == (other.Due is null) && Delay == other.Delay && Message.Equals(other.Message));
+        || ((Due is null) == (other.Due is null) && Delay == other.Delay && Message.Equals(other.Message)
+            && HaveSamePriorities(Message, other.Message));
+
+    // Protobuf's Equals takes an unset priority for 0, but an unset priority means the default, 3.
+    private static bool HaveSamePriorities(V1.JobSpec? job, V1.JobSpec? other) => job is null || other is null
+        || (job.HasPriority == other.HasPriority
+            && HaveSamePriorities(job.OnSuccess, other.OnSuccess) && HaveSamePriorities(job.OnDead, other.OnDead));
 }

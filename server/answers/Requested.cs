@@ -48,7 +48,7 @@ internal static class Requested
     }
 
     /// <summary>Refuses a submit with more bytes than one request may have.</summary>
-    public static void CheckBytes(int bytes)
+    public static void CheckBytes(long bytes)
     {
         if (bytes > Limits.SubmitBytesMax)
         {

@@ -15,7 +15,7 @@ internal static class BlockRequest
     // Its length and the owner come into the same column, whose lengths have two bytes.
     private const int PayloadMax = ushort.MaxValue - 16;
 
-    /// <summary>Refuses a block whose columns do not fit each other.</summary>
+    /// <summary>Rejects a block whose columns do not fit each other, or whose jobs are too large as a list.</summary>
     public static void Check(V1.JobBlock block)
     {
         Requested.CheckBlock("block.lengths", block.Lengths.Count);
@@ -31,6 +31,9 @@ internal static class BlockRequest
             : block.LaterMs.Count > 0 && block.LaterMs.Count != block.Lengths.Count ? Faults.InvalidField(
                 "block.later_ms", $"it has {block.LaterMs.Count} values for {block.Lengths.Count} jobs.")
             : null);
+
+        // The common fields are sent once, but may be copied and stored for each job.
+        Requested.CheckBytes(bytes + ((long)common.CalculateSize() * block.Lengths.Count));
     }
 
     /// <summary>The jobs of a block that was checked, one by one.</summary>
@@ -64,9 +67,10 @@ internal static class BlockRequest
     {
         // Times before the group's epoch count as its beginning, each for itself.
         var isOfSeries = JobIds.IsOfSeries(common.Id.Span, out var high, out var low);
-        if (!isOfSeries || common.Spec.Unique is not null
+        var payloadMax = Math.Min(PayloadMax, Limits.PayloadBytesMax - JobRequests.PayloadsOf(block.Common));
+        if (!isOfSeries || common.Spec.Unique is not null || common.DueMs > Limits.DueMsMax
             || (common.DueMs == 0 && block.LaterMs.Any(static ms => ms > 0))
-            || block.Lengths.Any(static length => length > PayloadMax))
+            || block.Lengths.Any(length => length > payloadMax))
         {
             return null;
         }

@@ -107,11 +107,9 @@ internal sealed partial class JobEndpoint
         var (caller, epoch) = (Caller.Of(context), await node.EpochUnixMsAsync(context.CancellationToken));
         var requests = new JobRequests(epoch, caller, space);
 
-        // A fault of what they have in common is a fault of each, so none is looked at.
-        ThrowIf(requests.Read(block.Common, "job", out var common));
-
         // A known job is never refused, so the question is about one without an id.
-        if (node.Shell.FailedRequests().Count > 0
+        if (requests.Read(block.Common, "job", out var common) is not null
+            || node.Shell.FailedRequests().Count > 0
             || BlockRequest.Read(block, in common, requests) is not { } jobs
             || (await _lookup.RefusalsAsync(space, [common with { Id = default }], context.CancellationToken))[0]
                 is not null)

@@ -7,7 +7,8 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal sealed class BlockCall(UnaryCaller caller)
 {
-    // The cluster keeps no fewer jobs together, and accepts 4 MiB in one request.
+    // The cluster keeps no fewer jobs together, and accepts 4 MiB in one request. It counts the common fields once for
+    // each job.
     private const int CountMin = 64;
     private const int PayloadMax = 65_000;
     private const int BytesMax = 3 << 20;
@@ -27,7 +28,6 @@ internal sealed class BlockCall(UnaryCaller caller)
 
         var request = new V1.SubmitJobsRequest { Namespace = namespaceName, Block = block };
         SubmitResult[]? results;
-        SchedException? error = null;
         try
         {
             var response = await caller.CallAsync(
@@ -39,13 +39,12 @@ internal sealed class BlockCall(UnaryCaller caller)
         }
         catch (SchedException failure)
         {
-            error = failure;
             results = [.. jobs.Select((_, i) => new SubmitResult(ids(i), failure))];
         }
 
-        if (results is not null)
+        foreach (var result in results ?? [])
         {
-            Telemetry.CountSubmits(block.Common, jobs.Length, error);
+            Telemetry.EndSubmit(block.Common, result.Error);
         }
 
         return results;
@@ -64,7 +63,7 @@ internal sealed class BlockCall(UnaryCaller caller)
     private static V1.JobBlock? Join(JobRequest[] jobs, Func<int, string> ids)
     {
         var (first, bytes) = (jobs[0], 0);
-        if (jobs.Length < CountMin || !string.IsNullOrEmpty(first.Id) || first.Unique is not null)
+        if (jobs.Length < CountMin || !first.NeedsGeneratedId || first.Unique is not null)
         {
             return null;
         }
@@ -92,6 +91,11 @@ internal sealed class BlockCall(UnaryCaller caller)
 
         block.Common = first.ToCommon(ids(0));
         Telemetry.Link(block.Common);
+        if (bytes + ((long)block.Common.CalculateSize() * jobs.Length) > BytesMax)
+        {
+            return null;
+        }
+
         block.Payloads = PayloadsOf(jobs, bytes);
         return block;
     }

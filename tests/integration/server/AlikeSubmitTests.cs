@@ -80,7 +80,7 @@ public sealed class AlikeSubmitTests(OneNode shared)
 
         block.Common.Labels.Add(Enumerable.Range(0, 1_000).ToDictionary(static i => $"label-{i}", static _ => ""));
         var many = await Refusal.OfAsync(() => _node.Api.SubmitBlockAsync(block));
-        Assert.Equal("job.labels", many.Field);
+        Assert.Equal("BLOCK_TOO_LARGE", many.Reason);
     }
 
     [Fact]

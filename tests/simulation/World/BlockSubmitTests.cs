@@ -1,0 +1,228 @@
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Google.Protobuf.WellKnownTypes;
+using Sched.Sdk;
+using Xunit;
+using JobSpec = Sched.V1.JobSpec;
+
+namespace Sched.Tests.Simulation.World;
+
+/// <summary>
+/// From 64 jobs per request on, the SDK and the server use blocks. A block must get the same answers, and store the
+/// same jobs, as smaller requests.
+/// </summary>
+public sealed class BlockSubmitTests
+{
+    private const int Count = 64;
+
+    // The position of the job that has the case's payload, and of the job that differs from all others.
+    private const int Outlier = 40;
+
+    private static readonly Duration DueStep = new() { Nanos = 7_000_000 };
+
+    private delegate Task<Answer[]> Submit(SchedClient client, JobSpec[] jobs);
+
+    public static TheoryData<string> Cases => [.. BlockSubmitCases.All.Keys];
+
+    [Fact]
+    public void Every_field_of_a_job_has_a_valid_case_and_an_invalid_case()
+    {
+        var cases = BlockSubmitCases.All.Values;
+        Assert.All(LeafFields(JobSpec.Descriptor, []), path =>
+        {
+            var name = string.Join('.', path.Select(static field => field.Name));
+            Assert.Contains(cases, each => each.Field is null && IsSet(each.Job, path));
+            Assert.Contains(cases, each => $"{each.Field}.".StartsWith($"{name}.", StringComparison.Ordinal));
+        });
+    }
+
+    [Theory, MemberData(nameof(Cases))]
+    public void A_block_gets_the_answers_of_small_requests(string name) => Simulator.World.Play(async script =>
+    {
+        var (@case, namespaces) = (BlockSubmitCases.All[name], 0);
+        var (alike, mixed) = (JobsOf(@case, static _ => true), JobsOf(@case, static i => i == Outlier));
+
+        var expected = await RunAsync(InHalves(AsListAsync), alike);
+        AssertRejection(@case, expected);
+        Assert.Equal(expected, await RunAsync(AsListAsync, alike));
+        Assert.Equal(await RunAsync(InHalves(AsListAsync), mixed), await RunAsync(AsListAsync, mixed));
+        if (@case.Job.Id.Length == 0)
+        {
+            Assert.Equal(expected, await RunAsync(AsBlockAsync, alike));
+        }
+
+        foreach (var jobs in @case.FitsSdk ? [alike, mixed] : Array.Empty<JobSpec[]>())
+        {
+            Assert.Equal(await RunAsync(InHalves(WithSdkAsync), jobs), await RunAsync(WithSdkAsync, jobs));
+        }
+
+        Task<List<string>> RunAsync(Submit submit, JobSpec[] jobs) =>
+            ObserveAsync(script.Client.InNamespace($"space-{++namespaces}"), @case, submit, jobs);
+    });
+
+    [Fact]
+    public void A_valid_block_is_accepted_without_being_split() => Simulator.World.Play(async script =>
+    {
+        var block = BlockOf(JobsOf(BlockSubmitCases.All["on_success"], static _ => true));
+
+        var response = await JobService(script.Client).SubmitJobsAsync(new V1.SubmitJobsRequest { Block = block });
+
+        Assert.NotNull(response.Together);
+    });
+
+    [Fact]
+    public void The_request_size_limit_counts_the_common_fields_of_a_block_once_for_each_job() =>
+        Simulator.World.Play(async script =>
+        {
+            var next = new JobSpec { Type = "next", Payload = ByteString.CopyFrom(new byte[60_000]) };
+            var jobs = JobsOf(new BlockSubmitCase(new JobSpec { OnSuccess = next }), static _ => true, count: 75);
+
+            foreach (var submit in new Submit[] { AsListAsync, AsBlockAsync })
+            {
+                Assert.All(await submit(script.Client, jobs), static answer =>
+                    Assert.StartsWith($"rejected {SchedReasons.BlockTooLarge} ", answer.Text));
+            }
+
+            Assert.All(await WithSdkAsync(script.Client, jobs), static answer => Assert.NotNull(answer.Id));
+        });
+
+    // Without this check, a case could fail for another reason on all paths, and test nothing.
+    private static void AssertRejection(BlockSubmitCase @case, List<string> lines)
+    {
+        var rejection = lines.FindLast(static line => line.StartsWith("rejected", StringComparison.Ordinal));
+        Assert.Equal(@case.Reason, rejection?.Split(' ')[1]);
+        if (@case.Reason == SchedReasons.InvalidField)
+        {
+            Assert.Contains(@case.Field, rejection!.Split(' ')[3].Split(','));
+        }
+    }
+
+    /// <summary>Submits the jobs in a new namespace, and describes the answers and some of the stored jobs.</summary>
+    private static async Task<List<string>> ObserveAsync(
+        SchedClient client, BlockSubmitCase @case, Submit submit, JobSpec[] jobs)
+    {
+        if (@case.Namespace is { } settings)
+        {
+            await new V1.QueueService.QueueServiceClient(client.Invoker).PutNamespaceAsync(
+                new V1.PutNamespaceRequest(settings) { Name = client.Namespace });
+        }
+
+        await @case.Prepare(client);
+        var answers = await submit(client, jobs);
+
+        // The SDK's IDs are random, so the position of its first answer stands for an ID.
+        var ids = Array.ConvertAll(answers, static answer => answer.Id);
+        List<string> lines = [.. answers.Select(answer => $"{answer.Text} {Array.IndexOf(ids, answer.Id)}")];
+        foreach (var i in new[] { 0, Outlier, Count - 1 }.Where(i => ids[i] is not null))
+        {
+            var job = await JobService(client).GetJobAsync(new() { Namespace = client.Namespace, Id = ids[i] });
+            Assert.Equal(job.DueAt, answers[i].Due);
+            (job.Spec.Id, job.Spec.Due) = ("", null);
+            lines.Add($"{job.Spec} {job.State} {(jobs[i].Due is null ? job.DueAt - job.SubmittedAt : job.DueAt)}");
+
+            // A duplicate proves that the content hash is that of a single job.
+            var again = new JobSpec(jobs[i]) { Id = ids[i]!.Split('/')[^1] };
+            lines.Add($"again: {(await AsListAsync(client, [again]))[0].Text}");
+        }
+
+        return lines;
+    }
+
+    private static JobSpec[] JobsOf(BlockSubmitCase @case, Predicate<int> hasCase, int count = Count)
+    {
+        var (jobs, due) = (new JobSpec[count], @case.Job.Due);
+        for (var i = 0; i < count; i++)
+        {
+            var job = jobs[i] = new JobSpec { Id = $"{BlockSubmitCases.FirstId[..^2]}{i:x2}", Type = "t" };
+            job.MergeFrom(hasCase(i) ? @case.Job : @case.Others);
+            job.Payload = i == Outlier && !job.Payload.IsEmpty ? job.Payload : ByteString.CopyFromUtf8($"{i}");
+            if (job.Due is { Nanos: >= 0 })
+            {
+                (job.Due, due) = (due, due + DueStep);
+            }
+        }
+
+        return jobs;
+    }
+
+    private static V1.JobBlock BlockOf(JobSpec[] jobs) => new()
+    {
+        Common = new JobSpec(jobs[0]) { Payload = ByteString.Empty },
+        LaterMs = { jobs[0].Due is { Nanos: >= 0 } ? jobs.Select(static (_, i) => i * DueStep.Nanos / 1_000_000) : [] },
+        Lengths = { jobs.Select(static job => job.Payload.Length) },
+        Payloads = ByteString.CopyFrom([.. jobs.SelectMany(static job => job.Payload)]),
+    };
+
+    private static Submit InHalves(Submit submit) => async (client, jobs) =>
+        [.. await submit(client, jobs[..(Count / 2)]), .. await submit(client, jobs[(Count / 2)..])];
+
+    private static Task<Answer[]> AsListAsync(SchedClient client, JobSpec[] jobs) =>
+        SendAsync(client, new V1.SubmitJobsRequest { Jobs = { jobs } }, jobs);
+
+    private static Task<Answer[]> AsBlockAsync(SchedClient client, JobSpec[] jobs) =>
+        SendAsync(client, new V1.SubmitJobsRequest { Block = BlockOf(jobs) }, jobs);
+
+    private static async Task<Answer[]> SendAsync(SchedClient client, V1.SubmitJobsRequest request, JobSpec[] jobs)
+    {
+        request.Namespace = client.Namespace;
+        V1.SubmitJobsResponse response;
+        try
+        {
+            response = await JobService(client).SubmitJobsAsync(request);
+        }
+        catch (SchedException error)
+        {
+            return Array.ConvertAll(jobs, _ => new Answer($"{Answer.Of(error).Text} as a whole"));
+        }
+
+        return response.Together is not { } first
+            ? [.. response.Results.Select(static result => Answer.Of(Sdk.Internal.SubmitCall.ToResult("", result)))]
+            : [.. jobs.Select((job, i) => Answer.Of(first) with
+            {
+                Id = job.Id,
+                Due = job.Due is null ? first.DueAt : first.DueAt + (job.Due - jobs[0].Due),
+            })];
+    }
+
+    // The SDK builds blocks only of jobs for which it generates the IDs.
+    private static async Task<Answer[]> WithSdkAsync(SchedClient client, JobSpec[] jobs)
+    {
+        var requests = Array.ConvertAll(
+            jobs, static job => JobRequest.Of(job) with { Id = Guid.TryParse(job.Id, out _) ? null : job.Id });
+        return [.. (await client.SubmitManyAsync(requests)).Select(Answer.Of)];
+    }
+
+    private static V1.JobService.JobServiceClient JobService(SchedClient client) => new(client.Invoker);
+
+    // A follow-up is a job again, and maps and well-known types are values.
+    private static IEnumerable<FieldDescriptor[]> LeafFields(MessageDescriptor message, FieldDescriptor[] parents) =>
+        message.Fields.InFieldNumberOrder().SelectMany(field =>
+            field is { FieldType: FieldType.Message, IsRepeated: false }
+            && field.MessageType != JobSpec.Descriptor
+            && field.MessageType.File.Package == JobSpec.Descriptor.File.Package
+                ? LeafFields(field.MessageType, [.. parents, field])
+                : [[.. parents, field]]);
+
+    private static bool IsSet(IMessage message, FieldDescriptor[] path)
+    {
+        var (value, unset) = (
+            path[0].Accessor.GetValue(message), path[0].Accessor.GetValue(message.Descriptor.Parser.ParseFrom([])));
+        return path.Length > 1 ? value is IMessage inner && IsSet(inner, path[1..])
+            : path[0].HasPresence ? path[0].Accessor.HasValue(message)
+            : !Equals(value, unset);
+    }
+
+    /// <param name="Text">The parts of the answer that depend neither on the time nor on random IDs.</param>
+    private sealed record Answer(string Text, string? Id = null, Timestamp? Due = null)
+    {
+        public static Answer Of(SubmitResult result) => result.Job is { } job
+            ? new($"accepted {job.IsDuplicate} {job.IsExisting}", job.Id, Timestamp.FromDateTimeOffset(job.Due))
+            : Of(result.Error!);
+
+        public static Answer Of(V1.SubmitJobResponse job) =>
+            new($"accepted {job.Duplicate} {job.Existing}", job.Id, job.DueAt);
+
+        public static Answer Of(SchedException error) => new(
+            $"rejected {error.Reason} {error.Code} {string.Join(',', error.Fields.Select(static field => field.Path))}");
+    }
+}
