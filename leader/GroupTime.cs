@@ -6,7 +6,7 @@ namespace Sched.Leader;
 /// <param name="SetBacks">How often the group's time was set back. A time with a smaller number is not valid.</param>
 public sealed record GroupTime(long Term, long OffsetTicks, int SetBacks)
 {
-    /// <summary>Errors up to this size are corrected slowly and without a step.</summary>
+    /// <summary>Clocks within this difference agree. A time this far behind catches up without a step.</summary>
     public static readonly TimeSpan SlightError = TimeSpan.FromSeconds(1);
 
     /// <summary>

@@ -13,7 +13,7 @@ internal sealed class LeaderClock(TimeProvider time)
     private const long SlewPerMillion = 500;
 
     private long _readAt;
-    private long _rightOffset;
+    private ClockReading _right;
     private long? _agreedOffset;
     private long _epochUnixMs;
     private long _floorMs;
@@ -34,7 +34,11 @@ internal sealed class LeaderClock(TimeProvider time)
     /// How far the members' time is ahead of this clock; negative when it is behind. Zero when it is unknown, or when
     /// this clock does not follow it.
     /// </summary>
-    public TimeSpan Error => IsRightKnown && !IsHeld ? new TimeSpan(_rightOffset - OffsetTicks) : TimeSpan.Zero;
+    public TimeSpan Error => IsRightKnown && !IsHeld ? new TimeSpan(_right.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
+
+    // How far this clock is ahead beyond the uncertainty of the measurement. A slow response alone must not slow the
+    // clock down: catching up again takes 2,000 times as long as the error.
+    private long ExcessTicks => Math.Max(0, -Error.Ticks - _right.UncertaintyTicks);
 
     /// <summary>
     /// While this clock is behind the members' clocks, new delays count from this time, so that no job is early when
@@ -54,10 +58,15 @@ internal sealed class LeaderClock(TimeProvider time)
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
 
-    /// <summary>Starts a term with the time that this node has found.</summary>
-    public void Begin(GroupTime found)
+    /// <summary>
+    /// Starts a term with the time that this node has found, but not ahead of the members' clocks: a follower advances
+    /// the time that it last received at full speed, although the leader may have slowed down since. <see cref="Bind"/>
+    /// then raises it to the time in the log.
+    /// </summary>
+    public void Begin(GroupTime found, ClockReading? agreed)
     {
-        (OffsetTicks, SetBacks) = (found.OffsetTicks, found.SetBacks);
+        OffsetTicks = Math.Min(found.OffsetTicks, agreed?.MaxOffsetTicks ?? long.MaxValue);
+        (SetBacks, _agreedOffset) = (found.SetBacks, agreed?.OffsetTicks);
         (_readAt, _floorMs) = (time.BootTicks(), 0);
         IsRightKnown = IsHeld = false;
     }
@@ -83,14 +92,12 @@ internal sealed class LeaderClock(TimeProvider time)
         Take(clockMs, setBacks);
     }
 
-    /// <summary>
-    /// Sets the time on which the members' clocks agree, as an offset to the boot clock; null when they do not agree.
-    /// </summary>
-    public void Follow(long? rightOffsetTicks)
+    /// <summary>Sets the time on which the members' clocks agree; null when they do not agree.</summary>
+    public void Follow(ClockReading? right)
     {
         Read();
-        IsRightKnown = rightOffsetTicks is not null;
-        _rightOffset = rightOffsetTicks ?? 0;
+        IsRightKnown = right is not null;
+        _right = right ?? default;
     }
 
     /// <summary>
@@ -99,7 +106,7 @@ internal sealed class LeaderClock(TimeProvider time)
     public void Note(long? agreedOffsetTicks) => _agreedOffset = agreedOffsetTicks;
 
     /// <summary>The time on which the members' clocks agree, in the engine's milliseconds.</summary>
-    public long RightMs() => ToEngineMs(time.BootTicks() + _rightOffset);
+    public long RightMs() => ToEngineMs(time.BootTicks() + _right.OffsetTicks);
 
     /// <summary>
     /// Takes a time that is in the log: this clock never shows less. If the log has set the time back, this clock
@@ -140,12 +147,11 @@ internal sealed class LeaderClock(TimeProvider time)
         }
 
         var left = UnixTicks(dueMs) - Read();
-        if (Error < -GroupTime.SlightError)
+        if (ExcessTicks > 0)
         {
             // At half speed each tick takes twice as long, until the clock is right.
-            var ahead = -Error.Ticks;
-            var still = Math.Max(0, ahead - GroupTime.HalfSpeedMax.Ticks);
-            left += still + Math.Clamp(left, 0, ahead - still);
+            var still = Math.Max(0, -Error.Ticks - GroupTime.HalfSpeedMax.Ticks);
+            left += still + Math.Clamp(left, 0, Math.Max(0, ExcessTicks - still));
         }
 
         var ms = (left + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;
@@ -162,7 +168,7 @@ internal sealed class LeaderClock(TimeProvider time)
     {
         var now = time.BootTicks();
         var elapsed = now - _readAt;
-        var correction = IsHeld ? -elapsed : Correction(Error, elapsed);
+        var correction = IsHeld ? -elapsed : Correction(elapsed);
 
         // Wait for at least a millisecond: the slow correction of shorter times would be rounded to zero.
         if (elapsed >= TimeSpan.TicksPerMillisecond)
@@ -173,11 +179,12 @@ internal sealed class LeaderClock(TimeProvider time)
         return now + OffsetTicks + correction;
     }
 
-    private static long Correction(TimeSpan error, long elapsed)
+    private long Correction(long elapsed)
     {
-        if (error < -GroupTime.SlightError)
+        var error = Error;
+        if (ExcessTicks > 0)
         {
-            return Math.Max(error.Ticks, -error > GroupTime.HalfSpeedMax ? -elapsed : -elapsed / 2);
+            return -Math.Min(ExcessTicks, -error > GroupTime.HalfSpeedMax ? elapsed : elapsed / 2);
         }
 
         // A larger gap is closed by one step, which the log records first. So do not correct it here.

@@ -36,20 +36,19 @@ public sealed partial class LeaderShell
     }
 
     /// <summary>
-    /// Sets the time on which the members' clocks agree, as an offset to the boot clock; null when they do not agree,
-    /// or not for long enough.
+    /// Sets the time on which the members' clocks agree; null when they do not agree, or not for long enough.
     /// </summary>
-    /// <param name="rightOffsetTicks">The time.</param>
+    /// <param name="right">The time.</param>
     /// <param name="maySetBack">Whether the group's time may be set back if it is far ahead.</param>
-    public void FollowClocks(long? rightOffsetTicks, bool maySetBack = false)
+    public void FollowClocks(ClockReading? right, bool maySetBack = false)
     {
         if (!IsLeading)
         {
             return;
         }
 
-        _clock.Note(_options.AgreedTime());
-        _clock.Follow(rightOffsetTicks);
+        _clock.Note(_options.AgreedTime()?.OffsetTicks);
+        _clock.Follow(right);
         _timeKeeper.LookAgain();
         var isBehind = _clock.Error > GroupTime.SlightError;
         if ((isBehind || (maySetBack && IsFarAhead)) && !_isStepping)
@@ -59,26 +58,25 @@ public sealed partial class LeaderShell
     }
 
     /// <summary>
-    /// An operator confirms the time on which the members' clocks agree, as an offset to the boot clock. If the
-    /// group's time is behind, or ahead by more than ten minutes, it moves there.
+    /// An operator confirms the time on which the members' clocks agree. If the group's time is behind, or ahead by
+    /// more than ten minutes, it moves there.
     /// </summary>
-    public async Task<Applied> AcceptTimeAsync(string caller, long agreedOffsetTicks)
+    public async Task<Applied> AcceptTimeAsync(string caller, ClockReading agreed)
     {
         await WhenServingAsync();
-        _clock.Note(agreedOffsetTicks);
-        _clock.Follow(agreedOffsetTicks);
+        _clock.Note(agreed.OffsetTicks);
+        _clock.Follow(agreed);
         return await CorrectAsync(caller);
     }
 
     /// <summary>
-    /// Releases a group that is held. Its time continues from the time on which the members' clocks agree, as an offset
-    /// to the boot clock.
+    /// Releases a group that is held. Its time continues from the time on which the members' clocks agree.
     /// </summary>
-    public async Task<Applied> ReleaseAsync(string caller, long agreedOffsetTicks)
+    public async Task<Applied> ReleaseAsync(string caller, ClockReading agreed)
     {
         await WhenServingAsync();
-        _clock.Note(agreedOffsetTicks);
-        _clock.Follow(agreedOffsetTicks);
+        _clock.Note(agreed.OffsetTicks);
+        _clock.Follow(agreed);
         return await _lanes.ProposeAsync(caller, new ReleaseGroup(_clock.RightMs()));
     }
 

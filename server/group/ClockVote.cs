@@ -29,4 +29,16 @@ internal static class ClockVote
 
         return right;
     }
+
+    /// <summary>
+    /// Like <see cref="Decide"/>, with the uncertainty. The result stands for the lowest clock of the majority, so the
+    /// upper bound of any clock that is not below it is an upper bound of the result.
+    /// </summary>
+    public static ClockReading? Measure(IReadOnlyCollection<ClockReading?> clocks) =>
+        Decide([.. clocks.Select(static clock => clock?.OffsetTicks)]) is { } right
+            ? new ClockReading(
+                right,
+                clocks.OfType<ClockReading>().Where(clock => clock.OffsetTicks >= right)
+                    .Min(static clock => clock.MaxOffsetTicks) - right)
+            : null;
 }

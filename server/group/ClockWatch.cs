@@ -31,12 +31,9 @@ internal sealed class ClockWatch(NodeContext node)
     private long? _unknownSince;
     private long? _unanimousSince;
 
-    /// <summary>
-    /// The time on which a majority of the members' clocks agrees, as an offset to this node's boot clock; null when
-    /// there is none.
-    /// </summary>
-    public static long? AgreedTime(NodeContext node) => ClockVote.Decide(
-        [node.Time.WallOffsetTicks(), .. node.Peers.Others.Select(static link => link.Clock.OffsetTicks)]);
+    /// <summary>The time on which a majority of the members' clocks agrees; null when there is none.</summary>
+    public static ClockReading? AgreedTime(NodeContext node) => ClockVote.Measure(
+        [ClockReading.OfOwnClock(node.Time), .. node.Peers.Others.Select(static link => link.Clock.Reading)]);
 
     public void Look()
     {
@@ -50,18 +47,19 @@ internal sealed class ClockWatch(NodeContext node)
             return;
         }
 
-        var own = node.Time.WallOffsetTicks();
+        var own = ClockReading.OfOwnClock(node.Time);
         Reading[] clocks =
         [
             new(node.Settings.Name, own),
-            .. node.Peers.Others.Select(static link => new Reading(link.Member.Name, link.Clock.OffsetTicks)),
+            .. node.Peers.Others.Select(static link => new Reading(link.Member.Name, link.Clock.Reading)),
         ];
-        var agreed = ClockVote.Decide([.. clocks.Select(static clock => clock.Offset)]);
-        var right = agreed is { } offset && IsBelieved(offset, own, clocks.Length == 1) ? agreed : null;
+        var measured = ClockVote.Measure([.. clocks.Select(static clock => clock.Value)]);
+        var agreed = measured?.OffsetTicks;
+        var right = agreed is { } offset && IsBelieved(offset, own.OffsetTicks, clocks.Length == 1) ? measured : null;
         var maySetBack = IsUnanimous(clocks, agreed);
         node.Scheduler.Post(() => node.Shell.FollowClocks(right, maySetBack));
         Say(clocks, agreed);
-        SayAhead(right);
+        SayAhead(right?.OffsetTicks);
     }
 
     private bool IsUnanimous(Reading[] clocks, long? agreed)
@@ -95,8 +93,10 @@ internal sealed class ClockWatch(NodeContext node)
                 : $"{(isAlone ? "This node's clock is" : "The members' clocks are")} {Text(jump)} ahead of the group's "
                     + "time. That is not believed until you say that it is right: schedctl cluster accept-time.");
         var isSteady = node.Time.BootTicks() - _steadySince >= SteadyMin.Ticks;
+
+        // Slowing down never starts a job early, so it does not wait for a steady clock.
         return node.UntrustedClockJump == TimeSpan.Zero
-            && (isSteady || (!isAlone && jump <= GroupTime.StepAtOnceMax));
+            && (isSteady || jump <= (isAlone ? TimeSpan.Zero : GroupTime.StepAtOnceMax));
     }
 
     private static bool Differ(long one, long other) => Math.Abs(one - other) > GroupTime.SlightError.Ticks;
@@ -153,6 +153,9 @@ internal sealed class ClockWatch(NodeContext node)
         : span.ToString(span.Days > 0 ? @"d\.hh\:mm\:ss" : @"h\:mm\:ss", CultureInfo.InvariantCulture);
 
     /// <param name="Name">The member.</param>
-    /// <param name="Offset">Its wall clock minus this node's boot clock, in ticks; null when it is unknown.</param>
-    private readonly record struct Reading(string Name, long? Offset);
+    /// <param name="Value">Its wall clock; null when it is unknown.</param>
+    private readonly record struct Reading(string Name, ClockReading? Value)
+    {
+        public long? Offset => Value?.OffsetTicks;
+    }
 }

@@ -25,10 +25,22 @@ internal sealed class MemberClock(TimeProvider time)
     /// has read its clock at some moment between question and answer. This value takes the last moment, so it may be
     /// too low, but never too high: a slow question must not make a job start early.
     /// </summary>
-    public long? OffsetTicks => Known().Max(static answer => (long?)answer.Lowest);
+    public long? OffsetTicks => Reading?.OffsetTicks;
+
+    /// <summary><see cref="OffsetTicks"/> with its uncertainty, which is about the shortest round trip.</summary>
+    public ClockReading? Reading
+    {
+        get
+        {
+            var known = Known();
+            return known.Max(static answer => (long?)answer.Lowest) is { } lowest
+                ? new ClockReading(lowest, Math.Max(0, known.Min(static answer => answer.Highest) - lowest))
+                : null;
+        }
+    }
 
     /// <summary>
-    /// The same for display. It takes the middle of the quickest answer, so a distant member does not seem to be
+    /// The offset for display. It takes the middle of the quickest answer, so a distant member does not seem to be
     /// behind. It may be too high.
     /// </summary>
     public long? LikelyOffsetTicks => Known().MinBy(static answer => answer.Error)?.Offset;
@@ -40,7 +52,8 @@ internal sealed class MemberClock(TimeProvider time)
         var now = time.BootTicks();
         var error = (now - askedAt) / 2;
         var lowest = (wallMs * TimeSpan.TicksPerMillisecond) - now;
-        var answer = new Answer(now, lowest + error, error + Slack, lowest);
+        var highest = ((wallMs + 1) * TimeSpan.TicksPerMillisecond) - askedAt;
+        var answer = new Answer(now, lowest + error, error + Slack, lowest, highest);
         lock (_answersLock)
         {
             // If two answers contradict each other, the clock was set in between.
@@ -66,5 +79,5 @@ internal sealed class MemberClock(TimeProvider time)
         }
     }
 
-    private sealed record Answer(long At, long Offset, long Error, long Lowest);
+    private sealed record Answer(long At, long Offset, long Error, long Lowest, long Highest);
 }

@@ -74,7 +74,7 @@ internal sealed partial class ClusterEndpoint(NodeContext node) : ClusterService
             var index = await node.Shell.BarrierAsync(context.CancellationToken);
             ThrowIf(node.Host.Read(static engine => engine.IsHeld) ? GroupHeld() : null);
             var agreed = ClockWatch.AgreedTime(node) ?? throw ClocksDiffer("").ToException();
-            var agreedMs = ToldTime.MsOf(agreed, node.Time) - epoch;
+            var agreedMs = ToldTime.MsOf(agreed.OffsetTicks, node.Time) - epoch;
             var response = new AcceptTimeResponse
             {
                 Clock = Times.ToTimestamp(epoch, node.Shell.NowMs),
@@ -101,7 +101,7 @@ internal sealed partial class ClusterEndpoint(NodeContext node) : ClusterService
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
             var index = await node.Shell.BarrierAsync(context.CancellationToken);
             var agreed = ClockWatch.AgreedTime(node) ?? throw ClocksDiffer("").ToException();
-            var agreedMs = ToldTime.MsOf(agreed, node.Time) - epoch;
+            var agreedMs = ToldTime.MsOf(agreed.OffsetTicks, node.Time) - epoch;
             var (isHeld, clockMs, leased, overdue) = node.Host.Read(engine => (
                 engine.IsHeld, engine.ClockMs, engine.LeasedCount, engine.CountOverdue(agreedMs)));
             var response = new ReleaseClusterResponse

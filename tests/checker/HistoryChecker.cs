@@ -77,6 +77,9 @@ internal sealed class HistoryChecker : IDisposable
             case ClocksSet set:
                 _handlers.Check(set);
                 break;
+            case ClocksCorrected corrected:
+                _handlers.Check(corrected);
+                break;
             case SessionHeld held:
                 _sessions.Check(held);
                 break;

@@ -277,6 +277,11 @@ internal sealed partial class World
             HealNode(number, _hasGroupChanged || core.Contains(number));
         }
 
+        if (HasWrongTimes)
+        {
+            Saw(new ClocksCorrected(Timeline.Now));
+        }
+
         for (var number = 1; number <= Options.Workers && _isFounded; number++)
         {
             _workers[number - 1]!.Process.Resume();

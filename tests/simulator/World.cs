@@ -264,7 +264,8 @@ internal sealed partial class World : IDisposable
 
     private void RunUntilOver()
     {
-        var limit = (Options.SafetyMs + Options.RestMsMax) * Timeline.Millisecond;
+        var lastMs = _plan.Operations.Select(static operation => operation.AtMs).Append(Options.SafetyMs).Max();
+        var limit = (lastMs + Options.RestMsMax) * Timeline.Millisecond;
         while (!_isOver)
         {
             RunTasks();

@@ -27,5 +27,6 @@ namespace Sched.Tests.Checker.History;
 [JsonDerivedType(typeof(StateSeen), "state")]
 [JsonDerivedType(typeof(SnapshotCut), "snapshot")]
 [JsonDerivedType(typeof(ClocksSet), "clocks")]
+[JsonDerivedType(typeof(ClocksCorrected), "clocks-corrected")]
 [JsonDerivedType(typeof(Rested), "rest")]
 internal abstract record Event([property: JsonPropertyOrder(-1)] long At);

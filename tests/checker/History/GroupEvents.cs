@@ -35,3 +35,6 @@ internal sealed record Rested(long At) : Event(At);
 /// <summary>The wall clocks of a majority of the nodes were set to a wrong time, or may be.</summary>
 /// <param name="Ahead">How far they are ahead of true time, in ticks.</param>
 internal sealed record ClocksSet(long At, long Ahead) : Event(At);
+
+/// <summary>From here on all wall clocks are right, and a majority of the nodes is running and connected.</summary>
+internal sealed record ClocksCorrected(long At) : Event(At);

@@ -9,15 +9,21 @@ namespace Sched.Tests.Checker.Rules;
 /// <param name="clockError">Largest difference of the cluster's clock from true time, in ticks.</param>
 internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError)
 {
+    // Time to elect a leader, and for that leader to compare the clocks.
+    private const long DetectionTicks = 10 * TimeSpan.TicksPerSecond;
+
     private readonly Dictionary<string, ProcessChanged> _processes = new(StringComparer.Ordinal);
 
     // How far the clocks of a majority were ahead at most. The cluster follows them.
     private long _aheadMax;
+    private long? _correctedAt;
 
     // For how long the machines have slept.
     private long _slept;
 
     public void Check(ClocksSet set) => _aheadMax = Math.Max(_aheadMax, set.Ahead);
+
+    public void Check(ClocksCorrected corrected) => _correctedAt = corrected.At;
 
     public void Check(ProcessChanged changed) => _processes[changed.Process] = changed;
 
@@ -26,7 +32,7 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
     public void Check(HandlerStarted start)
     {
         var job = jobs[start.Job];
-        var early = (job.DueAt ?? 0) - start.At - _aheadMax;
+        var early = (job.DueAt ?? 0) - start.At - AheadMaxAt(start.At);
         Rule.Hold("P4", early <= clockError, $"{job.Name} started {early / TimeSpan.TicksPerMillisecond} ms early.");
         Rule.Hold("P2", !job.StartsOnce || !job.HasStarted, $"{job.Name} may start once and has started twice.");
         counts.SingleStarts += job.StartsOnce ? 1 : 0;
@@ -60,6 +66,10 @@ internal sealed class HandlerRules(JobTable jobs, Counts counts, long clockError
         Rule.Hold("P3", !lease!.IsAnswered, $"{taken} a second time.");
         lease.IsAnswered = true;
     }
+
+    // After the clocks are corrected the cluster's time runs at half speed or slower, until it is right.
+    private long AheadMaxAt(long at) =>
+        Math.Max(0, _aheadMax - (Math.Max(0, at - (_correctedAt ?? at) - DetectionTicks) / 2));
 
     // A suspended worker cannot stop its handlers, even at the moment when it continues. Then only the fencing token
     // protects the data.

@@ -39,6 +39,21 @@ public sealed class MemberClockTests
     }
 
     [Fact]
+    public void The_uncertainty_of_the_agreed_time_is_that_of_the_best_measurement()
+    {
+        const long Ms = TimeSpan.TicksPerMillisecond;
+        Exchange(aheadMs: 0, toMs: 200, backMs: 3);
+        Exchange(aheadMs: 0, toMs: 10, backMs: 90);
+        var own = ClockReading.OfOwnClock(_time);
+        var behind = new ClockReading(own.OffsetTicks - TimeSpan.TicksPerHour);
+        var member = new ClockReading(own.OffsetTicks - (3 * Ms), (3 + 10 + 1) * Ms);
+
+        Assert.Equal(member, _clock.Reading);
+        Assert.Equal(member, ClockVote.Measure([behind, member, member]));
+        Assert.Equal(member with { UncertaintyTicks = 3 * Ms }, ClockVote.Measure([own, member, member]));
+    }
+
+    [Fact]
     public void A_slow_answer_is_ignored()
     {
         Assert.Null(AheadMs);

@@ -37,7 +37,7 @@ internal sealed class CalmShell : IDisposable
                 LevelAtStart = () => level ?? Levels.Newest,
                 IsDiskHung = () => IsDiskHung,
                 IsFull = () => TakeFault() is { } fault ? throw fault : IsFull,
-                AgreedTime = () => Time.WallOffsetTicks() - Time.WallOffset.Ticks + ClocksAhead.Ticks,
+                AgreedTime = () => new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ClocksAhead.Ticks),
             },
             NullLogger.Instance);
         Shell.Failed += (error, _) => Failures.Add(error);
@@ -116,7 +116,7 @@ internal sealed class CalmShell : IDisposable
     /// <summary>Reports the time of the members' clocks: this much ahead of true time.</summary>
     public void FollowClocks(TimeSpan ahead, bool maySetBack = false) => Run(() =>
     {
-        Shell.FollowClocks(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ahead.Ticks, maySetBack);
+        Shell.FollowClocks(new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ahead.Ticks), maySetBack);
         return Task.CompletedTask;
     });
 

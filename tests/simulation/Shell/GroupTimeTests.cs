@@ -82,6 +82,19 @@ public sealed class GroupTimeTests : IDisposable
         Assert.Single(worker.Started);
     }
 
+    // The previous leader had slowed down and corrected the time, but its last report is from before that.
+    [Fact]
+    public void A_new_leader_does_not_continue_from_a_stale_time_that_is_ahead_of_the_clocks()
+    {
+        var stale = _shell.Shell.Time!;
+        _shell.Shell.HearTime(
+            stale with { Term = stale.Term + 1, OffsetTicks = stale.OffsetTicks + TimeSpan.TicksPerSecond });
+        _shell.ChangeTerm();
+
+        var nowMs = _shell.Read(static engine => engine.EpochUnixMs) + _shell.Shell.NowMs;
+        Assert.InRange(nowMs - _shell.Time.GetUtcNow().ToUnixTimeMilliseconds(), -1, 0);
+    }
+
     // After a long outage the group waits for a minute before it follows the clocks.
     [Fact]
     public void A_delay_counts_from_the_members_clocks_before_the_group_follows_them()
@@ -111,7 +124,7 @@ public sealed class GroupTimeTests : IDisposable
         _shell.Run(async () =>
         {
             var accepted = _shell.Shell.AcceptTimeAsync(
-                "test", _shell.Time.WallOffsetTicks() + TimeSpan.FromDays(8).Ticks);
+                "test", new ClockReading(_shell.Time.WallOffsetTicks() + TimeSpan.FromDays(8).Ticks));
 
             // Compares the clocks again before the log has the previous result.
             _shell.Shell.FollowClocks(null);

@@ -95,7 +95,7 @@ public sealed class HeldGroupTests : IDisposable
     }
 
     private void Release() => _group.Run(() => _group.Shell.ReleaseAsync(
-        "test", _group.Time.WallOffsetTicks() - _group.Time.WallOffset.Ticks));
+        "test", new ClockReading(_group.Time.WallOffsetTicks() - _group.Time.WallOffset.Ticks)));
 
     private CalmWorker Open()
     {

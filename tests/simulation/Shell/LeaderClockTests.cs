@@ -14,7 +14,7 @@ public sealed class LeaderClockTests
     public LeaderClockTests()
     {
         _clock = new LeaderClock(_time);
-        _clock.Begin(new GroupTime(1, _time.WallOffsetTicks(), SetBacks: 1));
+        _clock.Begin(new GroupTime(1, _time.WallOffsetTicks(), SetBacks: 1), agreed: null);
         _clock.Bind(Start.ToUnixTimeMilliseconds(), clockMs: 0, setBacks: 1);
     }
 
@@ -28,11 +28,12 @@ public sealed class LeaderClockTests
     }
 
     [Theory]
-    [InlineData(100, 10_005)]
-    [InlineData(-1_000, 9_995)]
-    public void A_slight_error_is_corrected_slowly(int aheadMs, int expected)
+    [InlineData(100, 0, 10_005)]
+    [InlineData(-1_000, 1_000, 9_995)]
+    public void A_small_lag_or_a_lead_within_the_uncertainty_is_corrected_slowly(
+        int aheadMs, int uncertaintyMs, int expected)
     {
-        Follow(aheadMs);
+        Follow(aheadMs, uncertaintyMs);
         Pass(10_000);
         Assert.Equal(expected, _clock.NowMs());
     }
@@ -55,9 +56,21 @@ public sealed class LeaderClockTests
         Pass(6_000);
         Assert.Equal(3_000, _clock.NowMs());
 
-        // The last second is corrected slowly.
         Pass(4_000);
-        Assert.InRange(_clock.NowMs(), 5_990, 6_001);
+        Assert.Equal((5_000, TimeSpan.Zero), (_clock.NowMs(), _clock.Error));
+        Pass(1_000);
+        Assert.Equal(6_000, _clock.NowMs());
+    }
+
+    [Theory]
+    [InlineData(3_000, 20)]
+    [InlineData(900, 2)]
+    [InlineData(30, 0)]
+    public void Time_slows_down_until_its_lead_is_within_the_uncertainty(int leadMs, int uncertaintyMs)
+    {
+        Follow(-leadMs, uncertaintyMs);
+        Pass(2 * (leadMs - uncertaintyMs));
+        Assert.Equal(TimeSpan.FromMilliseconds(-uncertaintyMs), _clock.Error);
     }
 
     [Fact]
@@ -85,6 +98,7 @@ public sealed class LeaderClockTests
     }
 
     [Theory]
+    [InlineData(-500, 100)]
     [InlineData(-5_000, 100)]
     [InlineData(-5_000, 20_000)]
     [InlineData(-601_000, 100)]
@@ -119,8 +133,9 @@ public sealed class LeaderClockTests
         Assert.Equal((1_005, 2), (_clock.NowMs(), _clock.SetBacks));
     }
 
-    private void Follow(int aheadMs) =>
-        _clock.Follow(_time.WallOffsetTicks() + (aheadMs * TimeSpan.TicksPerMillisecond));
+    private void Follow(int aheadMs, int uncertaintyMs = 0) => _clock.Follow(new ClockReading(
+        _time.WallOffsetTicks() + (aheadMs * TimeSpan.TicksPerMillisecond),
+        uncertaintyMs * TimeSpan.TicksPerMillisecond));
 
     // Advances the time by single milliseconds and reads the clock each time, like a busy leader.
     private void Pass(int ms)

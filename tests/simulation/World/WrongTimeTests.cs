@@ -43,4 +43,19 @@ public sealed class WrongTimeTests
         Assert.True(report.IsGreen, $"{report.Fault}");
         Assert.InRange(seconds[0], secondsMin, secondsMax);
     }
+
+    // A single node follows its clock after a minute.
+    [Theory]
+    [InlineData(3, 10_000)]
+    [InlineData(1, 70_000)]
+    public void No_job_starts_early_after_clocks_that_were_ahead_are_corrected(int nodes, int aheadForMs)
+    {
+        var options = new Options { Seed = 1, Nodes = nodes, SafetyMs = SetAtMs + aheadForMs, ConfirmsTime = false };
+        var clocks = new Fault(SetAtMs, FaultKind.StepClocks, nodes, aheadForMs, Amount: 3_000);
+        var submit = new Operation(options.SafetyMs + 16_000, Client: 1, OperationKind.SubmitDated, Job: 0);
+
+        var report = Simulator.Simulation.Run(new Case("corrected clocks", options, [clocks], [submit]));
+
+        Assert.True(report.IsGreen, $"{report.Fault}");
+    }
 }

@@ -92,6 +92,8 @@ internal sealed partial class ClientActor
             await UntilAnsweredAsync(() => operation.Kind switch
             {
                 OperationKind.Submit or OperationKind.SubmitAgain => SubmitAsync(operation),
+                OperationKind.SubmitDated =>
+                    SubmitAsync(_world.Jobs.DatedRequestOf(operation.Job, _process.Clock.GetUtcNow())),
                 OperationKind.SubmitOther => SubmitOtherAsync(operation.Job),
                 OperationKind.Get => GetAsync(_world.Jobs.IdOf(operation.Job)),
                 OperationKind.ListJobs => ListJobsAsync(World.Queues[operation.Job % World.Queues.Length]),

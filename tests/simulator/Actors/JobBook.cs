@@ -51,6 +51,15 @@ internal sealed class JobBook(Plan.Options options)
         return request;
     }
 
+    /// <summary>A job without special options that is due two seconds after its first submit.</summary>
+    public JobRequest DatedRequestOf(int job, DateTimeOffset now)
+    {
+        var id = IdOf(job);
+        _requests.TryAdd(
+            id, new JobRequest { Id = id, Type = "simulated", Queue = World.Queues[0], Due = now.AddSeconds(2) });
+        return _requests[id];
+    }
+
     /// <summary>The jobs of a block. In most of the large ones they are alike, as those of an application.</summary>
     public IEnumerable<JobRequest> RequestsOf(int first, int count, DateTimeOffset now)
     {

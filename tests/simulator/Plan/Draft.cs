@@ -33,13 +33,27 @@ internal sealed class Draft(ulong seed)
     public Case Draw()
     {
         var options = DrawOptions();
-        return new Case(
+        var plan = new Case(
             $"seed {seed}", options,
             [
                 .. DrawFaults(options), .. DrawStandstills(options),
                 .. _isSleepy ? DrawSleeps(options) : DrawWrongTimes(options),
             ],
             DrawOperations(options));
+        var hasLeaps = Array.Exists(plan.Faults, static fault => fault.Kind is FaultKind.StepClocks or FaultKind.Sleep);
+        return hasLeaps || !_clocks.Happens(1, 6) ? plan : WithSmallClockStep(plan);
+    }
+
+    // All clocks are a few seconds ahead until the faults end. When the cluster has had time to correct that, one more
+    // job shows whether it did. After larger steps the run would be over long before.
+    private Case WithSmallClockStep(Case plan)
+    {
+        const int StepMs = 8_000;
+        const int DatedJob = 1_000_000;
+        var (endMs, aheadMs) = (plan.Options.SafetyMs, (int)_clocks.Between(1_500, 4_000));
+        var step = new Fault(endMs - StepMs, FaultKind.StepClocks, plan.Options.AllNodes, StepMs, aheadMs);
+        var submit = new Operation(endMs + 10_000 + (2 * aheadMs), 1, OperationKind.SubmitDated, DatedJob);
+        return plan with { Faults = [.. plan.Faults, step], Operations = [.. plan.Operations, submit] };
     }
 
     private Options DrawOptions()

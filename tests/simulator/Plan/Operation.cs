@@ -45,6 +45,9 @@ internal enum OperationKind
 
     /// <summary>Creates a namespace, lets it work with a worker of its own, and deletes it.</summary>
     Tenant,
+
+    /// <summary>Submits one job that is due at a date two seconds later, to reveal an early start.</summary>
+    SubmitDated,
 }
 
 /// <summary>A planned operation of a client.</summary>
