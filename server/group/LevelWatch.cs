@@ -42,7 +42,7 @@ internal static class LevelWatch
             var setting = Encode(known, node.Shell.NowMs + PatienceMs);
             await node.Shell.ProposeAsync(EntryHeader.LeaderName, new PutSetting(Setting, setting));
         }
-        else if (next?.AtMs <= node.Shell.NowMs && others.All(static link => link.IsReachable))
+        else if (next?.AtMs <= node.Shell.NowMs && others.All(static link => link.IsReachable) && Adding(node) is null)
         {
             await node.Shell.ProposeLevelAsync(EntryHeader.LeaderName, known);
         }
@@ -51,6 +51,11 @@ internal static class LevelWatch
     /// <summary>Raises the level at once. Call this on the leader's scheduler.</summary>
     public static async Task<(int Level, long Revision)> FinalizeAsync(NodeContext node, string caller)
     {
+        if (Adding(node) is { } name)
+        {
+            throw Faults.ChangeInProgress(name).ToException();
+        }
+
         var others = node.Peers.Others;
         var newest = others.Select(static link => link.Report?.NewestLevel ?? 0).Append(Levels.Newest).Max();
         string[] left =
@@ -67,6 +72,9 @@ internal static class LevelWatch
         var applied = await node.Shell.ProposeLevelAsync(caller, newest);
         return (newest, applied.Index);
     }
+
+    // A node that is being added was checked against the present level, and is not among the members yet.
+    private static string? Adding(NodeContext node) => node.Group?.MemberChanges.Adding;
 
     private static byte[] Encode(int level, long atMs)
     {

@@ -30,7 +30,10 @@ internal sealed partial class MemberChanges(NodeContext node, IGroupLog raft, Ha
     private Joining? _joining;
     private string? _leaving;
 
-    private string? Changing => _joining is { Ended.IsCompleted: false } joining ? joining.Member.Name : _leaving;
+    /// <summary>The name of the node that is being added; null if there is none. Use this on the scheduler.</summary>
+    public string? Adding => _joining is { Ended.IsCompleted: false } joining ? joining.Member.Name : null;
+
+    private string? Changing => Adding ?? _leaving;
 
     /// <summary>Starts to add a node, or returns the progress. Call this on the scheduler.</summary>
     /// <param name="member">The node.</param>
@@ -180,6 +183,7 @@ internal sealed partial class MemberChanges(NodeContext node, IGroupLog raft, Ha
             if (report is not null)
             {
                 ThrowIfTaken(report.NodeId, member.Name);
+                ThrowIfOutdated(report, member.Name);
                 heardAt = node.Time.GetTimestamp();
                 (joining.Bytes, joining.BytesInAll) = (report.FetchedBytes, report.FetchedBytesInAll);
                 if (report.FetchedBytesInAll == 0 && await ListAsync(member, report.NodeId))
@@ -207,6 +211,18 @@ internal sealed partial class MemberChanges(NodeContext node, IGroupLog raft, Ha
             throw Faults.NotAdmissible(
                 name, $"its node id, {nodeId}, belongs to another member or to a removed one. Stop it, empty its "
                     + "folder, and start it without --bootstrap").ToException();
+        }
+    }
+
+    // Such a node exits at the first entry that it applies. As a member it would still count for the quorum.
+    private void ThrowIfOutdated(NodeReport report, string name)
+    {
+        if (report.NewestLevel < node.Shell.Level)
+        {
+            throw Faults.NotAdmissible(
+                name, $"its version, {report.Version}, supports feature levels up to {report.NewestLevel}, and the "
+                    + $"cluster has level {node.Shell.Level}. Install the version of the other nodes, and add it again")
+                .ToException();
         }
     }
 

@@ -47,7 +47,7 @@ public sealed class LevelWatchTests
         Assert.Equal(Levels.Newest, Level());
         Assert.Null(Next());
 
-        NodeContext NewNode() => WatchedGroup.NewNode(shell, new MemoryStore(), "n1", "n2", last);
+        NodeContext NewNode() => WatchedGroup.NewNode(shell, new MemoryStore(), ["n1", "n2", last]);
 
         int Level() => shell.Read(static engine => engine.Level);
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
 using Sched.Engine;
 using Sched.Server.Group;
@@ -59,7 +60,8 @@ internal sealed class WatchedGroup : IDisposable
     }
 
     /// <summary>The first node of a group, around a leader's code.</summary>
-    public static NodeContext NewNode(CalmShell shell, MemoryStore store, params string[] members)
+    public static NodeContext NewNode(
+        CalmShell shell, IRecordReader store, string[] members, Func<MemberAddress, CallInvoker>? connect = null)
     {
         var address = new IPEndPoint(IPAddress.Loopback, 1);
         var settings = new NodeSettings
@@ -84,7 +86,7 @@ internal sealed class WatchedGroup : IDisposable
             Raft = null!, // The watch reads only the engine and the store.
             Shell = shell.Shell,
             Readers = store,
-            Peers = new PeerTable(settings, shell.Time, tls: null),
+            Peers = new PeerTable(settings, shell.Time, tls: null, connect) { ClusterId = static () => Guid.Empty },
             Loggers = NullLoggerFactory.Instance,
             Disk = new DiskState(shell.Time),
             Troubles = new NodeTroubles("n1", shell.Time, NullLogger.Instance),
@@ -93,7 +95,7 @@ internal sealed class WatchedGroup : IDisposable
 
     private Func<Task> Watch()
     {
-        var node = NewNode(Shell, _store, "n1");
+        var node = NewNode(Shell, _store, ["n1"]);
         Returned = node.Returned;
         var watch = new TroubleWatch(node);
         watch.Start();
