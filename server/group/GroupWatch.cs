@@ -14,6 +14,7 @@ internal sealed partial class GroupWatch(NodeContext node) : IWatch
     private static readonly TimeSpan LeaderlessMax = TimeSpan.FromSeconds(10);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<GroupWatch>();
+    private readonly AlertChecks _checks = new(node.Troubles, node.Loggers.CreateLogger<AlertChecks>());
     private readonly ClockWatch _clocks = new(node);
     private readonly CancellationTokenSource _stopping = new();
     private Periodic? _loop;
@@ -44,15 +45,20 @@ internal sealed partial class GroupWatch(NodeContext node) : IWatch
 
     private void Look()
     {
-        LookAtLog();
-        _clocks.Look();
-        LookForLeader();
+        _checks.Run("log length", LookAtLog);
+        _checks.Run("clocks", _clocks.Look);
+        _checks.Run("leader", LookForLeader);
+        _checks.Run("members", LookAtMembers);
+        _checks.EndRound();
         if (!_isReady && (HasCaughtUp || IsLeaderless))
         {
             _isReady = true;
             ServiceManager.SayReady();
         }
+    }
 
+    private void LookAtMembers()
+    {
         var isLeading = node.Shell.IsLeading;
         node.Troubles.Set(NodeTroubles.GroupHeld, node.Shell.IsHeld ? Faults.GroupHeld().Message : null);
         var away = isLeading ? string.Join(", ", node.Peers.Away().Except(node.Peers.Empty())) : "";

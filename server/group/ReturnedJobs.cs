@@ -28,7 +28,7 @@ internal sealed class ReturnedJobs(EngineHost host, TimeProvider time)
 
     /// <summary>The numbers of waiting jobs that workers have given back with a reason.</summary>
     public long[] GivenBack => host.Read(engine => Recent(_givenBack)
-        .Where(run => engine.FindRun(run) is { State: RunState.Scheduled or RunState.Ready }).ToArray());
+        .Where(run => engine.FindStarted(run) is { State: RunState.Scheduled or RunState.Ready }).ToArray());
 
     /// <summary>The numbers of the old jobs that were put off and have not ended.</summary>
     public long[] PutOff => host.Read(engine => _putOff.Keys.Where(engine.IsLive).ToArray());

@@ -83,6 +83,12 @@ internal sealed partial class NodeTroubles(string node, TimeProvider time, ILogg
     /// <summary>This node's state differs from the others'. The trouble stays until an operator confirms it.</summary>
     public const string DigestDiffers = "DIGEST_DIFFERS";
 
+    /// <summary>A check that raises alerts has thrown an exception, so those alerts may be missing or stale.</summary>
+    public const string AlertCheckFailed = "ALERT_CHECK_FAILED";
+
+    // Guards the errors of the failed checks, which come from several loops.
+    private readonly Lock _checkErrorsLock = new();
+    private readonly SortedDictionary<string, string> _checkErrors = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Raised> _raised = new(StringComparer.Ordinal);
 
     private sealed record Raised(string Text, DateTimeOffset Since, Fault? Refusal, string Object);
@@ -123,6 +129,23 @@ internal sealed partial class NodeTroubles(string node, TimeProvider time, ILogg
         if (refusal is not null && old?.Refusal is null)
         {
             Log.Refusing(logger, refusal.Message);
+        }
+    }
+
+    /// <summary>Adds a check to <see cref="AlertCheckFailed"/>, or removes it if there is no error.</summary>
+    public void SetCheckError(string check, string? error)
+    {
+        lock (_checkErrorsLock)
+        {
+            _checkErrors.Remove(check);
+            if (error is not null)
+            {
+                _checkErrors.Add(check, error);
+            }
+
+            Set(AlertCheckFailed, _checkErrors.Count == 0 ? null
+                : "These alert checks fail, so their alerts may be missing or stale: "
+                    + $"{string.Join(", ", _checkErrors.Keys)}. First error: {_checkErrors.Values.First()}");
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class BatchTroubles(ILeader node)
         var found = batches.SelectMany(Of).ToList();
         foreach (var each in refused.Where(each => steadyMs - each.AtMs < RefusalShown.TotalMilliseconds))
         {
-            found.Add(await OfAsync(each));
+            found.AddRange(await OfAsync(each) is { } alert ? [alert] : []);
         }
 
         return found;
@@ -48,9 +48,15 @@ internal sealed class BatchTroubles(ILeader node)
         }
     }
 
-    private async Task<FoundTrouble> OfAsync(RefusedFollowUp refused)
+    // Null when the retention of the parent job has ended.
+    private async Task<FoundTrouble?> OfAsync(RefusedFollowUp refused)
     {
         var job = (await node.Readers.ReadJobsAsync([refused.FollowUp.Seq]))[0];
+        if (job.Seq == 0)
+        {
+            return null;
+        }
+
         var (space, id) = (NameOf(job.Namespace), JobMessages.IdOf(in job));
         var template = refused.FollowUp.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead;
         var queue = template.IsEmpty ? "" : FollowUpTemplate.Read(template).Queue;

@@ -3,6 +3,7 @@ using Sched.Engine;
 using Sched.Server.Answers;
 using Sched.Server.Group;
 using Sched.Server.Jobs;
+using Sched.Server.Machine;
 using Sched.V1;
 using Sched.Wire.Api;
 using Sched.Wire.Format;
@@ -14,7 +15,7 @@ namespace Sched.Server.Troubles;
 /// Looks for the troubles of all namespaces. Troubles with one cause are one: if a queue has no workers, its schedules
 /// that are late for that reason are hidden.
 /// </summary>
-internal sealed class TroubleFinder(ILeader node)
+internal sealed class TroubleFinder(ILeader node, AlertChecks checks)
 {
     // Places of the engine's tables that are looked at under one hold of its lock.
     private const int PlacesPerStep = 10_000;
@@ -38,6 +39,8 @@ internal sealed class TroubleFinder(ILeader node)
     // A queue in which a job has succeeded since then is not failing.
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(20);
 
+    private static readonly string[] QueueKinds = [QueueFailing, QueueWithoutWorkers, QueueStuck, ScheduleLate];
+
     private readonly FailedSample _failed = new(node);
     private readonly FloodSearch _floods = new(node);
     private readonly TokenEnds _tokens = new(node);
@@ -47,6 +50,8 @@ internal sealed class TroubleFinder(ILeader node)
     private HashSet<uint> _explained = [];
     private HashSet<(uint Queue, string Type)> _unknownTypes = [];
     private Dictionary<TroubleKey, int> _more = [];
+    private HashSet<string> _unchecked = [];
+    private int _examined;
 
     /// <summary>
     /// Another node leads. Meanwhile another queue can get the number of a deleted one, and would look stuck.
@@ -60,22 +65,40 @@ internal sealed class TroubleFinder(ILeader node)
     /// <summary>Lists the troubles that there are now, whatever was found before.</summary>
     public async Task<IReadOnlyList<FoundTrouble>> FindAsync()
     {
-        (_found, _explained, _unknownTypes, _more) = ([], [], [], []);
-        await LookAtQueuesAsync();
-        var stubborn = new List<(long Seq, uint Queue, long FailedMs)>();
-        node.Host.Locked(engine => engine.ListStubborn(AttemptsMin, FailedRunsMax, stubborn));
-        await LookAtFailedJobsAsync(stubborn);
-        await LookAtTypesAsync();
-        await LookAtReturnedJobsAsync(WorkersEnded, ListEndsOfWorkers(stubborn));
-        await LookAtReturnedJobsAsync(JobsPutOff, node.Returned.PutOff);
-        await LookAtReturnedJobsAsync(JobsGivenBack, node.Returned.GivenBack);
-        await LookAtSchedulesAsync();
-        AddHiddenSchedules();
-        _found.AddRange(await _floods.FindAsync());
-        _found.AddRange(_tokens.Find());
-        _found.AddRange(await _batches.FindAsync());
+        (_found, _explained, _unknownTypes, _more, _unchecked) = ([], [], [], [], []);
+        await CheckAsync("queues", QueueKinds, LookAtQueuesAsync);
+        await CheckAsync("failing jobs", [JobsFailing, ScheduleLate], LookAtFailedJobsAsync);
+        await CheckAsync("unknown types", [TypeUnknown], LookAtTypesAsync);
+        await CheckAsync(
+            "lost workers", [WorkersEnded], () => LookAtReturnedJobsAsync(WorkersEnded, ListEndsOfWorkers()));
+        await CheckAsync("snoozed jobs", [JobsPutOff], () => LookAtReturnedJobsAsync(JobsPutOff, node.Returned.PutOff));
+        await CheckAsync(
+            "released jobs", [JobsGivenBack], () => LookAtReturnedJobsAsync(JobsGivenBack, node.Returned.GivenBack));
+        await CheckAsync("late schedules", [ScheduleLate, QueuePaused], LookAtSchedulesAsync);
+        await CheckAsync("floods", [QueueFlooded], async () => _found.AddRange(await _floods.FindAsync()));
+        await CheckAsync(
+            "batches and follow-ups", [BatchOpen, BatchFailed, FollowUpRefused],
+            async () => _found.AddRange(await _batches.FindAsync()));
+        Check("open schedule alerts", ScheduleLate, AddHiddenSchedules);
+        Check("API tokens", NodeTroubles.TokenEnds, () => _found.AddRange(_tokens.Find()));
+        Check("workers", WorkerSuspect, LookAtWorkers);
+        Check("namespaces", NamespaceFull, LookAtNamespaces);
 
-        // While a whole queue fails, its workers are not at fault.
+        // A check that has failed cannot tell whether its alerts are resolved.
+        _found.AddRange(node.Host.Read(engine => engine.Troubles.Where(open => _unchecked.Contains(open.Key.Name))
+            .Select(static open => new FoundTrouble(open.Key, 0) { IsHidden = true }).ToArray()));
+        return Cut();
+    }
+
+    private async Task CheckAsync(string name, string[] kinds, Func<Task> check) =>
+        _unchecked.UnionWith(await checks.RunAsync(name, check) ? [] : kinds);
+
+    private void Check(string name, string kind, Action check) =>
+        _unchecked.UnionWith(checks.Run(name, check) ? [] : [kind]);
+
+    // While a whole queue fails, its workers are not at fault.
+    private void LookAtWorkers()
+    {
         foreach (var worker in node.Host.Read(static engine => engine.Suspects))
         {
             var name = worker.WorkerName is { Length: > 0 } known ? known : "(no name)";
@@ -84,13 +107,14 @@ internal sealed class TroubleFinder(ILeader node)
                 IsHidden = worker.Queues.Any(_explained.Contains),
             });
         }
+    }
 
+    private void LookAtNamespaces()
+    {
         foreach (var space in node.Host.Read(static engine => engine.FullNamespaces))
         {
             _found.Add(new FoundTrouble(new TroubleKey(space, NamespaceFull, ""), 0));
         }
-
-        return Cut();
     }
 
     /// <summary>
@@ -143,41 +167,46 @@ internal sealed class TroubleFinder(ILeader node)
         }
         while (from != 0);
 
-        var examined = 0;
+        _examined = 0;
         foreach (var queue in queues)
         {
-            if (PingQueue.ScheduleOf(queue.Name) is { } reported)
-            {
-                // Its job runs elsewhere, so there are no workers, and a failure is final.
-                if (node.Host.Read(engine => engine.FindSchedule(queue.Namespace, Encoding.UTF8.GetBytes(reported)))
-                    is { HasLastRunFailed: true } schedule && schedule.Queue == queue.Number)
-                {
-                    AddSchedule(NameOf(queue.Namespace), reported, sinceMs: 0);
-                }
-            }
-            else if (queue is { Ready: > 0, Sessions: 0 })
-            {
-                // Without workers nothing shows that its jobs succeed again.
-                _found.Add(new FoundTrouble(new TroubleKey(NameOf(queue.Namespace), QueueFailing, queue.Name), 0)
-                {
-                    IsHidden = true,
-                });
-                Add(queue, QueueWithoutWorkers, queue.Ready, () => ExplainNoWorkerAsync(queue));
-            }
-            else if (IsStuck(queue))
-            {
-                Add(queue, QueueStuck, queue.Ready, static () => Task.FromResult(default(Cause)));
-            }
-            else if (queue.IsFailing && !HasSucceededLately(queue))
-            {
-                await AddFailingAsync(queue, isExamined: examined++ < ListedMax);
-            }
+            await CheckAsync("queues", QueueKinds, () => LookAtQueueAsync(queue));
         }
 
         var waiting = queues.Select(static queue => queue.Number).ToHashSet();
         foreach (var queue in _progress.Keys.Where(queue => !waiting.Contains(queue)).ToArray())
         {
             _progress.Remove(queue);
+        }
+    }
+
+    private async Task LookAtQueueAsync(QueueView queue)
+    {
+        if (PingQueue.ScheduleOf(queue.Name) is { } reported)
+        {
+            // Its job runs elsewhere, so there are no workers, and a failure is final.
+            if (node.Host.Read(engine => engine.FindSchedule(queue.Namespace, Encoding.UTF8.GetBytes(reported)))
+                is { HasLastRunFailed: true } schedule && schedule.Queue == queue.Number)
+            {
+                AddSchedule(NameOf(queue.Namespace), reported, sinceMs: 0);
+            }
+        }
+        else if (queue is { Ready: > 0, Sessions: 0 })
+        {
+            // Without workers nothing shows that its jobs succeed again.
+            _found.Add(new FoundTrouble(new TroubleKey(NameOf(queue.Namespace), QueueFailing, queue.Name), 0)
+            {
+                IsHidden = true,
+            });
+            Add(queue, QueueWithoutWorkers, queue.Ready, () => ExplainNoWorkerAsync(queue));
+        }
+        else if (IsStuck(queue))
+        {
+            Add(queue, QueueStuck, queue.Ready, static () => Task.FromResult(default(Cause)));
+        }
+        else if (queue.IsFailing && !HasSucceededLately(queue))
+        {
+            await AddFailingAsync(queue, isExamined: _examined++ < ListedMax);
         }
     }
 
@@ -223,12 +252,12 @@ internal sealed class TroubleFinder(ILeader node)
     }
 
     /// <summary>Jobs that have failed several times in queues where others succeed.</summary>
-    private async Task LookAtFailedJobsAsync(List<(long Seq, uint Queue, long FailedMs)> stubborn)
+    private async Task LookAtFailedJobsAsync()
     {
         // Those in queues with a trouble of their own only show that an open trouble is not over.
         var isOpen = node.Host.Read(static engine => engine.Troubles.Any(
             static trouble => trouble.Key.Name == JobsFailing));
-        var runs = stubborn
+        var runs = ListStubborn()
             .Where(run => (isOpen || !_explained.Contains(run.Queue)) && IsEvidence(run.Queue, run.FailedMs))
             .OrderBy(run => _explained.Contains(run.Queue)).Take(RunsReadMax)
             .ToDictionary(static run => run.Seq, run => !_explained.Contains(run.Queue));
@@ -278,9 +307,19 @@ internal sealed class TroubleFinder(ILeader node)
     }
 
     /// <summary>The live jobs that probably end the processes of their workers.</summary>
-    private long[] ListEndsOfWorkers(List<(long Seq, uint Queue, long FailedMs)> stubborn) =>
-        node.Host.Read(engine => stubborn.Select(static run => run.Seq)
-            .Where(run => engine.FindRun(run) is { Vanishes: >= TroubleText.EndsMin }).Take(RunsReadMax).ToArray());
+    private long[] ListEndsOfWorkers()
+    {
+        var stubborn = ListStubborn();
+        return node.Host.Read(engine => stubborn.Select(static run => run.Seq)
+            .Where(run => engine.FindStarted(run) is { Vanishes: >= TroubleText.EndsMin }).Take(RunsReadMax).ToArray());
+    }
+
+    private List<(long Seq, uint Queue, long FailedMs)> ListStubborn()
+    {
+        var stubborn = new List<(long Seq, uint Queue, long FailedMs)>();
+        node.Host.Locked(engine => engine.ListStubborn(AttemptsMin, FailedRunsMax, stubborn));
+        return stubborn;
+    }
 
     // A schedule whose run comes back is late.
     private async Task LookAtReturnedJobsAsync(string name, long[] runs)

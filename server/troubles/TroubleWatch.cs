@@ -10,7 +10,7 @@ namespace Sched.Server.Troubles;
 /// Opens, changes and closes the troubles of the group's namespaces. Only the leader does this. A trouble opens when
 /// its cause has lasted for a while, and closes when the cause has been gone for a while. So it comes and goes once.
 /// </summary>
-internal sealed partial class TroubleWatch(NodeContext node) : IWatch
+internal sealed class TroubleWatch(NodeContext node) : IWatch
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
@@ -37,14 +37,15 @@ internal sealed partial class TroubleWatch(NodeContext node) : IWatch
         NodeTroubles.DiskFull,
     ];
 
-    private readonly ILogger _logger = node.Loggers.CreateLogger<TroubleWatch>();
-    private readonly TroubleFinder _finder = new(node);
     private readonly MessageTargets _targets = new(node);
     private readonly Dictionary<TroubleKey, Sight> _seen = [];
     private readonly Dictionary<TroubleKey, long> _closed = [];
     private readonly CancellationTokenSource _stopping = new();
     private Task _loop = Task.CompletedTask;
-    private string? _lastError;
+
+    private AlertChecks Checks { get; } = new(node.Troubles, node.Loggers.CreateLogger<AlertChecks>());
+
+    private TroubleFinder Finder => field ??= new TroubleFinder(node, Checks);
 
     public void Start() => _loop = node.Scheduler.RunAsync(RunAsync);
 
@@ -75,36 +76,23 @@ internal sealed partial class TroubleWatch(NodeContext node) : IWatch
 
     private async Task LookOnceAsync()
     {
-        try
+        if (node.Shell.IsLeading && !node.Shell.IsHeld)
         {
-            if (node.Shell.IsLeading && !node.Shell.IsHeld)
-            {
-                await LookAsync();
-            }
-            else
-            {
-                _seen.Clear();
-                _finder.Forget();
-            }
-
-            _lastError = null;
+            await Checks.RunAsync("alert list", LookAsync);
         }
-        catch (Exception e)
+        else
         {
-            // The leadership may have ended, or a queue was deleted meanwhile. The next look begins anew.
-            if (_lastError != e.Message)
-            {
-                Log.Failed(_logger, e);
-            }
-
-            _lastError = e.Message;
+            _seen.Clear();
+            Finder.Forget();
         }
+
+        Checks.EndRound();
     }
 
     private async Task LookAsync()
     {
         var open = node.Host.Read(static engine => engine.Troubles).ToDictionary(static trouble => trouble.Key);
-        FoundTrouble[] found = [.. await _finder.FindAsync(), .. OfNodes(), .. OfLostNodes(open.Keys)];
+        FoundTrouble[] found = [.. await Finder.FindAsync(), .. OfNodes(), .. OfLostNodes(open.Keys)];
         var now = node.Time.GetTimestamp();
         var news = new List<Trouble>();
         foreach (var trouble in found.Where(trouble => !trouble.IsHidden || open.ContainsKey(trouble.Key)))
@@ -114,12 +102,15 @@ internal sealed partial class TroubleWatch(NodeContext node) : IWatch
                 LastAt = now,
             };
             var isDue = open.TryGetValue(trouble.Key, out var known)
-                ? node.Time.GetElapsedTime(sight.ToldAt) >= ChangesAfter
+                ? sight.LacksCause || node.Time.GetElapsedTime(sight.ToldAt) >= ChangesAfter
                 : node.Time.GetElapsedTime(sight.FirstAt) >= OpensAfter;
             if (isDue && !trouble.IsHidden)
             {
-                _seen[trouble.Key] = sight with { ToldAt = now };
-                var next = await DescribeAsync(trouble, sight.SinceMs);
+                // An alert whose cause cannot be read is raised without it.
+                var cause = new Cause(known?.Cause, known?.UntilMs ?? 0);
+                var hasCause = await Checks.RunAsync("alert causes", async () => cause = await trouble.Explain());
+                _seen[trouble.Key] = sight with { ToldAt = now, LacksCause = !hasCause };
+                var next = Describe(trouble, cause, sight.SinceMs);
                 if (known is null || (next.Count, next.Cause) != (known.Count, known.Cause))
                 {
                     news.Add(next);
@@ -162,9 +153,13 @@ internal sealed partial class TroubleWatch(NodeContext node) : IWatch
     private async Task WriteAsync(TroubleKey[] over, List<Trouble> news, Dictionary<TroubleKey, Trouble> open)
     {
         var perEntry = Math.Max(1, MessagesPerEntry / Math.Max(1, _targets.All.Count));
-        var labelled = await LabelledTroubles.FindAsync(
-            node, _targets.All,
-            [.. over, .. news.Select(static trouble => trouble.Key).Where(key => !open.ContainsKey(key))]);
+        HashSet<TroubleKey> changed =
+            [.. over, .. news.Select(static trouble => trouble.Key).Where(key => !open.ContainsKey(key))];
+
+        // If the labels cannot be read, a needless notification is better than a missing one.
+        HashSet<(string Target, TroubleKey Trouble)>? labelled = null;
+        await Checks.RunAsync(
+            "labels", async () => labelled = await LabelledTroubles.FindAsync(node, _targets.All, changed));
         foreach (var some in over.Chunk(perEntry))
         {
             var ended = Array.ConvertAll(some, key => open[key]);
@@ -220,7 +215,7 @@ internal sealed partial class TroubleWatch(NodeContext node) : IWatch
 
     /// <summary>One message for each target that wants to know. Troubles that are known need none.</summary>
     private NewNotice[] NoticesOf(
-        Trouble[] troubles, bool isOver, HashSet<(string Target, TroubleKey Trouble)> labelled)
+        Trouble[] troubles, bool isOver, HashSet<(string Target, TroubleKey Trouble)>? labelled)
     {
         var epochUnixMs = node.Host.Read(static engine => engine.EpochUnixMs);
         var (targets, now) = (_targets.All, Times.ToTimestamp(epochUnixMs, node.Shell.NowMs));
@@ -230,7 +225,7 @@ internal sealed partial class TroubleWatch(NodeContext node) : IWatch
             .. from trouble in troubles where !trouble.IsQuiet
                let message = text.Of(trouble)
                from target in targets
-               where MessageTargets.Wants(target, message, labelled.Contains((target.Name, trouble.Key)))
+               where MessageTargets.Wants(target, message, labelled?.Contains((target.Name, trouble.Key)) ?? true)
                select new NewNotice(
                    target.Name, new V1.TroubleNotice { Trouble = message, IsOver = isOver, At = now }.ToByteArray()),
         ];
@@ -240,9 +235,8 @@ internal sealed partial class TroubleWatch(NodeContext node) : IWatch
     private TimeSpan PatienceFor(TroubleKey key, Sight sight) =>
         _closed.ContainsKey(key) || sight.LastAt == sight.FirstAt ? ClosesAfterReturn : ClosesAfter;
 
-    private static async Task<Trouble> DescribeAsync(FoundTrouble found, long firstSeenMs)
+    private static Trouble Describe(FoundTrouble found, Cause cause, long firstSeenMs)
     {
-        var cause = await found.Explain();
         var text = cause.Text ?? "";
         return new Trouble(found.Key, found.SinceMs > 0 ? found.SinceMs : firstSeenMs, found.Count)
         {
@@ -260,12 +254,8 @@ internal sealed partial class TroubleWatch(NodeContext node) : IWatch
 
         /// <summary>When the trouble was last written into the log.</summary>
         public long ToldAt { get; init; } = FirstAt;
-    }
 
-    private static partial class Log
-    {
-        [LoggerMessage(1, LogLevel.Warning,
-            "The list of troubles could not be brought up to date. The next try follows in 5 s.")]
-        public static partial void Failed(ILogger logger, Exception error);
+        /// <summary>True if reading the cause has failed. It is retried in each round.</summary>
+        public bool LacksCause { get; init; }
     }
 }

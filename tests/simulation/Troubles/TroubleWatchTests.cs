@@ -200,6 +200,38 @@ public sealed class TroubleWatchTests : IDisposable
         Assert.Equal(["QUEUE_WITHOUT_WORKERS backup", "SCHEDULE_LATE 1"], _group.Open.Order());
     }
 
+    [Fact]
+    public void A_failing_check_raises_an_alert_keeps_its_own_open_and_does_not_stop_other_checks()
+    {
+        Start("backup", Forever);
+        _group.Shell.Run(() => _group.Shell.PutSchedulesAsync("backup", schedules: 1));
+        _group.Shell.Rest(TimeSpan.FromMinutes(121));
+        Assert.Equal(["SCHEDULE_LATE 1"], _group.Open);
+
+        _group.Reader.ReadingJobs = static _ => throw new InvalidOperationException();
+        _group.Shell.Run(() => _group.Shell.SubmitAsync("default", "mail", jobs: 1));
+        _group.Shell.Rest(2 * Minute);
+        Assert.Equal(["ALERT_CHECK_FAILED n1", "QUEUE_WITHOUT_WORKERS mail", "SCHEDULE_LATE 1"], _group.Open.Order());
+
+        _group.Reader.ReadingJobs = null;
+        _group.Shell.Rest(2 * Minute);
+        Assert.Equal(["QUEUE_WITHOUT_WORKERS mail", "SCHEDULE_LATE 1"], _group.Open.Order());
+    }
+
+    [Fact]
+    public void An_alert_whose_cause_cannot_be_read_is_raised_without_it()
+    {
+        var worker = Start("mail", TimeSpan.FromSeconds(2));
+        _group.Shell.Rest(Minute);
+        worker.IsOn = false;
+        _group.Shell.Rest(Minute);
+
+        _group.Reader.SessionError = new InvalidOperationException();
+        _group.Shell.Run(() => _group.Shell.SubmitAsync("default", "mail", jobs: 1));
+        _group.Shell.Rest(2 * Minute);
+        Assert.Equal(["ALERT_CHECK_FAILED n1", "QUEUE_WITHOUT_WORKERS mail"], _group.Open.Order());
+    }
+
     private void SubmitMany(int jobs, TimeSpan delay)
     {
         for (var left = jobs; left > 0; left -= 1_000)

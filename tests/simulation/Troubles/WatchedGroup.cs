@@ -6,6 +6,7 @@ using Sched.Server.Group;
 using Sched.Server.Machine;
 using Sched.Server.Troubles;
 using Sched.Testing;
+using Sched.Tests.Simulation.Fakes;
 using Sched.Tests.Simulation.Shell;
 
 namespace Sched.Tests.Simulation.Troubles;
@@ -22,10 +23,14 @@ internal sealed class WatchedGroup : IDisposable
     {
         Shell = new CalmShell(new PeriodicCalendar((long)period.TotalMilliseconds), _store);
         Shell.Applied += applied => Note(applied.Entry.Commands);
+        Reader = new FaultyReader(_store);
         _endWatch = Watch();
     }
 
     public CalmShell Shell { get; }
+
+    /// <summary>The store as the alert checks read it.</summary>
+    public FaultyReader Reader { get; }
 
     /// <summary>What the present leader knows of jobs that came back.</summary>
     public ReturnedJobs Returned { get; private set; } = null!;
@@ -95,7 +100,7 @@ internal sealed class WatchedGroup : IDisposable
 
     private Func<Task> Watch()
     {
-        var node = NewNode(Shell, _store, ["n1"]);
+        var node = NewNode(Shell, Reader, ["n1"]);
         Returned = node.Returned;
         var watch = new TroubleWatch(node);
         watch.Start();

@@ -1,0 +1,35 @@
+using Sched.Engine;
+using Sched.Server.Group;
+
+namespace Sched.Tests.Simulation.Fakes;
+
+/// <summary>Reads another store, with the faults that a test sets.</summary>
+internal sealed class FaultyReader(IRecordReader store) : IRecordReader
+{
+    /// <summary>Called before each read of jobs, with their numbers. It may throw.</summary>
+    public Action<long[]>? ReadingJobs { get; set; }
+
+    /// <summary>The error of each read of a session; null for none.</summary>
+    public Exception? SessionError { get; set; }
+
+    public async Task<JobRecord[]> ReadJobsAsync(long[] seqs)
+    {
+        ReadingJobs?.Invoke(seqs);
+        return await store.ReadJobsAsync(seqs);
+    }
+
+    public Task<SessionRecord> ReadSessionAsync(uint number) =>
+        SessionError is null ? store.ReadSessionAsync(number) : Task.FromException<SessionRecord>(SessionError);
+
+    public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => store.ReadOutcomeAsync(seq);
+
+    public Task<NameRecord> ReadNameAsync(NameKey key) => store.ReadNameAsync(key);
+
+    public Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) => store.ReadOutcomesAsync(seqs);
+
+    public Task<EndsPage[]> ReadEndsAsync(long[] pages) => store.ReadEndsAsync(pages);
+
+    public Task<PeriodRecord[]> ReadPeriodsAsync(PeriodKey[] keys) => store.ReadPeriodsAsync(keys);
+
+    public Task<AttemptRecord> ReadAttemptAsync(FencingToken token) => store.ReadAttemptAsync(token);
+}
