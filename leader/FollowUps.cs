@@ -31,12 +31,15 @@ internal sealed partial class FollowUps(
     private const string TextOfResult = "sched-parent-result";
     private const string TextOfError = "sched-parent-error";
 
+    // Follow-ups whose records are corrupt on this node. They stay pending for another leader.
+    private readonly HashSet<FollowUp> _unreadable = [];
     private bool _isActive;
     private bool _isRunning;
 
     public void Begin(in TermStart start)
     {
         _isActive = true;
+        _unreadable.Clear();
         Wake();
     }
 
@@ -65,7 +68,7 @@ internal sealed partial class FollowUps(
         {
             try
             {
-                await Task.WhenAll(owed.Select(SubmitAsync));
+                await Task.WhenAll(owed.Select(TrySubmitAsync));
                 if (List().Contains(owed[0]))
                 {
                     throw new InvalidOperationException("The engine has answered, but the follow-up is still owed.");
@@ -82,11 +85,27 @@ internal sealed partial class FollowUps(
         _isRunning = false;
     }
 
-    private IReadOnlyList<FollowUp> List() => host.Read(static engine => engine.ListFollowUps(TogetherMax));
+    private IReadOnlyList<FollowUp> List() =>
+    [
+        .. host.Read(engine => engine.ListFollowUps(TogetherMax + _unreadable.Count))
+            .Where(owed => !_unreadable.Contains(owed)).Take(TogetherMax),
+    ];
+
+    private async Task TrySubmitAsync(FollowUp owed)
+    {
+        try
+        {
+            await SubmitAsync(owed);
+        }
+        catch (CorruptRecordException)
+        {
+            _unreadable.Add(owed);
+        }
+    }
 
     private async Task SubmitAsync(FollowUp owed)
     {
-        var job = (await reader.ReadJobsAsync([owed.Seq]))[0];
+        var job = await reader.ReadJobAsync(owed.Seq);
         var (space, key, epochUnixMs, batch) = host.Read(engine => (
             engine.NamespaceName(job.Namespace), engine.HashKey, engine.EpochUnixMs,
             owed.IsOfBatch ? engine.FindBatch(owed.Seq) : null));
@@ -95,7 +114,7 @@ internal sealed partial class FollowUps(
         {
             null => (job.Spec, host.Read(engine => engine.GetQueue(end.Queue).Name)),
             { FirstJob: 0 } => (job.Spec, "default"),
-            _ => ((await reader.ReadJobsAsync([batch.FirstJob]))[0].Spec, batch.FirstQueue),
+            _ => (await reader.ReadJobAsync(batch.FirstJob).Spec, batch.FirstQueue),
         };
         var facts = batch is { IsOfRun: false } ? [] : FactsOf(in job, in end, parentQueue, epochUnixMs);
         AddFacts(batch, facts);

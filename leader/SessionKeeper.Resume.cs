@@ -19,7 +19,7 @@ internal sealed partial class SessionKeeper
         (session.Client, session.Address) = (caller, hello.Address ?? caller);
         (session.Types, session.IsWithoutStream) = (hello.Types, hello.IsWithoutStream);
         session.Started.UnionWith(hello.StartedTokens.Where(held.Contains));
-        session.Connection = new SessionConnection(this, session, new Outbox(sink, _payloads, _logger), index)
+        session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), index)
         {
             Resumed = true,
             LostTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
@@ -31,6 +31,19 @@ internal sealed partial class SessionKeeper
         }
 
         return session.Connection;
+    }
+
+    private Outbox NewOutbox(LiveSession session, IWorkerSink sink) =>
+        new(sink, _payloads, leases => PostponeAsync(session, leases), _logger);
+
+    // A lease that is never delivered would occupy a slot of its worker. The job is treated like one that no worker can
+    // run: it uses no attempt, and is leased again within a minute, perhaps by another leader.
+    private async Task PostponeAsync(LiveSession session, LeaseView[] leases)
+    {
+        ReadOnlyMemory<byte> error = "RECORD_CORRUPT: the leader could not read this job from its store."u8.ToArray();
+        var items = Array.ConvertAll(
+            leases, lease => new AckItem(lease.Run.Seq, lease.Token, Verdict.UnsupportedType, error));
+        await ProposeAsync(new AckRuns(session.Number, FencingToken.None, 0, default, items));
     }
 
     private (long Index, List<LeaseView> Leases) LeasesOf(LiveSession session) => _host.Read(engine =>

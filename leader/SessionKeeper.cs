@@ -198,7 +198,7 @@ internal sealed partial class SessionKeeper : ILeaderPart, IDisposable
 
         (session.Client, session.Address, session.Types) = (caller, hello.Address ?? caller, hello.Types);
         (session.IsWithoutStream, session.IsForOneTake) = (hello.IsWithoutStream, hello.IsForOneTake);
-        session.Connection = new SessionConnection(this, session, new Outbox(sink, _payloads, _logger), applied.Index)
+        session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), applied.Index)
         {
             LostTokens = hello.HeldTokens,
         };

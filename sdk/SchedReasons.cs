@@ -195,4 +195,7 @@ public static class SchedReasons
 
     /// <summary>The name belongs to a batch with other follow-ups.</summary>
     public const string BatchExists = "BATCH_EXISTS";
+
+    /// <summary>A record that the request needs is corrupt in the leader's store.</summary>
+    public const string RecordCorrupt = "RECORD_CORRUPT";
 }

@@ -154,8 +154,9 @@ internal sealed class LogSurvey(Library library, JobReader reader, IRecordNeeds 
 
         if (!RecordSeal.Holds(key, value))
         {
-            fuse.Blow($"record {key.High:x16}:{key.Low:x16} is damaged ({value.Length} bytes)");
+            // A failed read of the disk may look the same.
             fuse.MustHold();
+            throw RecordBlock.Corrupt(key);
         }
 
         if (IsUnseen(key, value))

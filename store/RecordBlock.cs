@@ -1,4 +1,5 @@
 using FASTER.core;
+using Sched.Engine;
 using Sched.Wire.Format;
 
 namespace Sched.Store;
@@ -11,7 +12,8 @@ internal delegate bool RecordLayoutReader<TRecord>(RecordKey key, ReadOnlySpan<b
 
 /// <summary>
 /// Reads many records at once: starts all reads, waits for them together, checks the fuse, and then checks and decodes
-/// each value. Must be used by one thread at a time.
+/// each value. A corrupt key or value throws <see cref="CorruptRecordException"/>, and later reads still work. Must be
+/// used by one thread at a time.
 /// </summary>
 internal sealed class RecordBlock(Session session, Library library, Fuse fuse)
 {
@@ -19,6 +21,11 @@ internal sealed class RecordBlock(Session session, Library library, Fuse fuse)
     private const int ReadsMax = 256;
 
     private readonly List<Slot> _slots = [];
+    private readonly RecordKeyComparer _comparer = (RecordKeyComparer)library.Comparer;
+
+    /// <summary>The error for a record whose key or value has changed on the disk.</summary>
+    public static CorruptRecordException Corrupt(RecordKey key) =>
+        new($"Record {key.High:x16}:{key.Low:x16} is corrupt.");
 
     public void Read<TKey, TRecord>(
         ReadOnlySpan<TKey> keys,
@@ -51,6 +58,7 @@ internal sealed class RecordBlock(Session session, Library library, Fuse fuse)
         // A record that is copied to the log's end during the read is not found at its old place. If the log's
         // beginning has moved, read the missing records again.
         long begin;
+        var corruptKeysSeen = _comparer.CorruptKeysSeen;
         do
         {
             begin = library.Log.BeginAddress;
@@ -61,7 +69,14 @@ internal sealed class RecordBlock(Session session, Library library, Fuse fuse)
 
         for (var i = 0; i < keys.Length; i++)
         {
-            found[i] = _slots[i].IsFound ? Parse(toRecordKey(keys[i]), _slots[i], read) : default;
+            // Also if the record was found: the corrupt one may be a newer version of it.
+            var key = toRecordKey(keys[i]);
+            found[i] = default;
+            if (_comparer.HasMetCorruptKey(key, corruptKeysSeen)
+                || (_slots[i].IsFound && !read(key, _slots[i].Value, out found[i])))
+            {
+                throw Corrupt(key);
+            }
         }
     }
 
@@ -88,17 +103,6 @@ internal sealed class RecordBlock(Session session, Library library, Fuse fuse)
         }
 
         return status.IsPending;
-    }
-
-    private TRecord Parse<TRecord>(RecordKey key, Slot slot, RecordLayoutReader<TRecord> read)
-    {
-        if (!read(key, slot.Value, out var record))
-        {
-            fuse.Blow($"record {key.High:x16}:{key.Low:x16} is damaged ({slot.Value.Length} bytes)");
-            fuse.MustHold();
-        }
-
-        return record;
     }
 
     private Slot SlotAt(int position)

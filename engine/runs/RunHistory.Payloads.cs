@@ -35,6 +35,10 @@ internal sealed partial class RunHistory
         runs.Live.TestFromAnyThread(seq) || _deadPayloads.TestFromAnyThread(seq)
         || _pinnedRecords.TestFromAnyThread(seq) || batches.Index.ContainsFromAnyThread(seq);
 
+    /// <summary>Whether the store must have the outcome: the job is dead, or its follow-up is pending.</summary>
+    public bool NeedsOutcome(long seq) =>
+        HasDeadPayload(seq) || _followUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0)).Count > 0;
+
     public bool HasDeadPayload(long seq) => seq is > 0 and <= Ticket.SeqMax && _deadPayloads[seq];
 
     public void PinRecord(long seq) => _pinnedRecords.Set(seq);

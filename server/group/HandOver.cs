@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Sched.Raft;
+using Sched.Server.Machine;
 using Sched.V1;
 
 namespace Sched.Server.Group;
@@ -87,6 +88,17 @@ internal sealed partial class HandOver(NodeContext node, IGroupLog raft)
         }
     }
 
+    /// <summary>
+    /// Whether a member is healthy enough to take over. A corrupt store is better than a disk that is full or hangs,
+    /// but two corrupt nodes must not pass the leadership back and forth.
+    /// </summary>
+    public bool CanLead(NodeReport? report) => report is { IsDiskLow: false, HasEndedKeys: false }
+        && report.DiskSilentMs <= DiskSilenceMax.TotalMilliseconds
+        && !(node.IsStoreCorrupt && IsStoreCorrupt(report));
+
+    private static bool IsStoreCorrupt(NodeReport report) =>
+        report.Troubles.Any(static alert => alert.Name == NodeTroubles.RecordCorrupt);
+
     private async Task<PeerLink?> FindHeirAsync(string? name, long entriesBehind, CancellationToken token)
     {
         PeerLink? heir = null;
@@ -96,10 +108,9 @@ internal sealed partial class HandOver(NodeContext node, IGroupLog raft)
                 var links = node.Peers.Others.Where(link => name is null || link.Member.Name == name).ToArray();
                 var reports = await Task.WhenAll(links.Select(
                     link => link.AskAsync(OwnReport.Make(node), Patience, token)));
-                heir = links.Zip(reports).FirstOrDefault(
-                    pair => pair.Second is { IsDiskLow: false, HasEndedKeys: false } report
-                        && report.DiskSilentMs <= DiskSilenceMax.TotalMilliseconds
-                        && report.LastIndex >= raft.LastIndex - entriesBehind).First;
+                heir = links.Zip(reports)
+                    .Where(pair => CanLead(pair.Second) && pair.Second!.LastIndex >= raft.LastIndex - entriesBehind)
+                    .OrderBy(static pair => IsStoreCorrupt(pair.Second!)).FirstOrDefault().First;
                 return heir is not null;
             },
             Patience,

@@ -34,6 +34,9 @@ internal interface ILeader
     /// <summary>Why the group accepts nothing new at the moment; null if it does.</summary>
     Fault? Refusal { get; }
 
+    /// <summary>True when this node has found a corrupt record in its store.</summary>
+    bool IsStoreCorrupt { get; }
+
     /// <summary>Jobs that came back from their workers, and will do so again.</summary>
     ReturnedJobs Returned { get; }
 

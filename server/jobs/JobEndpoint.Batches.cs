@@ -98,7 +98,7 @@ internal sealed partial class JobEndpoint
             {
                 Batches =
                 {
-                    found.Where((_, i) => !caller.IsOwnOnly || caller.Sees(in records[i]))
+                    found.Where((_, i) => !caller.IsOwnOnly || (records[i].Seq > 0 && caller.Sees(in records[i])))
                         .Select(batch => MessageOf(batch, space, epoch)),
                 },
                 NextPageToken = found.Count < size ? "" : new SearchPlace(0, found[^1].Number).ToToken(),
@@ -167,7 +167,7 @@ internal sealed partial class JobEndpoint
     private async Task<bool> MayUseAsync(BatchView batch, string space, Caller caller) =>
         caller.MayOperate(space)
         || (batch.IsOfRun && caller.Holder.May(Right.Work, space))
-        || caller.Owns(JobBody.Read((await node.Readers.ReadJobsAsync([batch.Number]))[0].Spec.Body).Owner);
+        || caller.Owns(JobBody.Read((await node.Readers.ReadJobAsync(batch.Number)).Spec.Body).Owner);
 
     private async Task<BatchView> FindBatchAsync(string space, string name, Caller caller)
     {

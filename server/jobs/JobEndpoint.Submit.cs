@@ -109,7 +109,7 @@ internal sealed partial class JobEndpoint
 
         // A known job is never refused, so the question is about one without an id.
         if (requests.Read(block.Common, "job", out var common) is not null
-            || node.Shell.FailedRequests().Count > 0
+            || node.Shell.FailedRequests().Count > 0 || node.IsStoreCorrupt
             || BlockRequest.Read(block, in common, requests) is not { } jobs
             || (await _lookup.RefusalsAsync(space, [common with { Id = default }], context.CancellationToken))[0]
                 is not null)

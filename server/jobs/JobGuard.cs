@@ -1,16 +1,18 @@
 using Sched.Engine;
 using Sched.Server.Answers;
 using Sched.Server.Group;
-using Sched.V1;
 
 namespace Sched.Server.Jobs;
 
 /// <summary>Guards jobs that exist, when a caller wants to change them by their ids.</summary>
 internal sealed class JobGuard(ILeader node)
 {
+    // Keeps the store's readers busy, without making payload reads wait behind a thousand lookups.
+    private const int ConcurrentLookupsMax = 4 * StoreReaders.ReadersMax;
+
     private readonly JobLookup _lookup = new(node);
 
-    /// <summary>Says for each job why the caller may not change it; null where that is allowed.</summary>
+    /// <summary>Says for each job why the caller cannot change it; null where that is possible.</summary>
     /// <param name="caller">Who makes the call.</param>
     /// <param name="space">The namespace of the jobs.</param>
     /// <param name="ids">The ids of the jobs, which need not exist.</param>
@@ -19,22 +21,29 @@ internal sealed class JobGuard(ILeader node)
     public async Task<Fault?[]> FaultsAsync(
         Caller caller, string space, IReadOnlyList<string> ids, bool runs, CancellationToken token)
     {
-        var faults = new Fault?[ids.Count];
-        if (!caller.IsOwnOnly && (!runs || caller.Holder.May(Right.Command, space)))
+        await node.Shell.BarrierAsync(token);
+        var faults = new List<Fault?>(ids.Count);
+        foreach (var some in ids.Chunk(ConcurrentLookupsMax))
         {
-            return faults;
+            faults.AddRange(await Task.WhenAll(some.Select(id => FaultAsync(caller, space, id, runs))));
         }
 
-        await node.Shell.BarrierAsync(token);
-        for (var i = 0; i < faults.Length; i++)
+        return [.. faults];
+    }
+
+    private async Task<Fault?> FaultAsync(Caller caller, string space, string id, bool runs)
+    {
+        try
         {
-            var job = await _lookup.FindRecordAsync(space, ids[i]);
-            faults[i] = job.Seq == 0 ? null
-                : !caller.Sees(in job) ? Faults.Of(ResultCode.JobNotFound, ids[i])
+            var job = await _lookup.FindForChangeAsync(space, id);
+            return job.Seq == 0 ? null
+                : !caller.Sees(in job) ? Faults.Of(ResultCode.JobNotFound, id)
                 : runs ? caller.FaultOfRun(CommandJobs.Has(job.Spec), space)
                 : null;
         }
-
-        return faults;
+        catch (CorruptRecordException error)
+        {
+            return Faults.RecordCorrupt(error.Message);
+        }
     }
 }

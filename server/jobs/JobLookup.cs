@@ -109,6 +109,25 @@ internal sealed class JobLookup(ILeader node)
     }
 
     /// <summary>
+    /// Like <see cref="FindRecordAsync(string, string)"/>, but also reads the other records that the engine reads to
+    /// change the job. A node that meets a corrupt record while it applies an entry must stop, so such a change must
+    /// not be proposed.
+    /// </summary>
+    /// <exception cref="CorruptRecordException">One of the records is corrupt.</exception>
+    public async Task<JobRecord> FindForChangeAsync(string space, string id)
+    {
+        var (number, hashKey) = FindNamespace(space);
+        var job = await FindRecordAsync(number, hashKey, Encoding.UTF8.GetBytes(id));
+        if (job.Seq > 0)
+        {
+            await node.Readers.ReadOutcomeAsync(job.Seq);
+            await VerifyUniqueKeyAsync(number, hashKey, job.Spec.Unique);
+        }
+
+        return job;
+    }
+
+    /// <summary>
     /// Says for each of these jobs why it is refused now; null when it is accepted. Jobs that exist already are not
     /// refused, because a repeated submit gets the first answer again.
     /// </summary>
@@ -123,6 +142,11 @@ internal sealed class JobLookup(ILeader node)
                     ? Faults.RequestFailed(Encoding.UTF8.GetString(jobs[i].Id.Span))
                     : null;
             }
+        }
+
+        for (var i = 0; i < refusals.Length && node.IsStoreCorrupt; i++)
+        {
+            refusals[i] ??= await CorruptionOfAsync(space, jobs[i]);
         }
 
         if (Refusal is not { } refusal)
@@ -200,6 +224,35 @@ internal sealed class JobLookup(ILeader node)
         return (ended.WorkerName ?? "", ended.WorkerVersion ?? "");
     }
 
+    // Reads what the engine reads for a submit. That would double the cost of all submits, so a healthy node skips it.
+    private async Task<Fault?> CorruptionOfAsync(string space, NewJob job)
+    {
+        var (number, hashKey) = node.Host.Read(
+            engine => (engine.TryGetNamespace(space, out var found) ? found : 0, engine.HashKey));
+        try
+        {
+            await VerifyNameAsync(JobIds.KeyOf(hashKey, number, job.Id.Span));
+            await VerifyUniqueKeyAsync(number, hashKey, job.Spec.Unique);
+            return null;
+        }
+        catch (CorruptRecordException error)
+        {
+            return Faults.RecordCorrupt(error.Message);
+        }
+    }
+
+    private Task VerifyUniqueKeyAsync(uint space, HashKey hashKey, UniqueRule? unique) =>
+        unique is { } rule ? VerifyNameAsync(JobIds.UniqueKeyOf(hashKey, space, rule.Key.Span)) : Task.CompletedTask;
+
+    private async Task VerifyNameAsync(NameKey key)
+    {
+        if (await node.Readers.ReadNameAsync(key) is { Seq: > 0 } name)
+        {
+            await ReadAsync(name.Seq);
+            await node.Readers.ReadOutcomeAsync(name.Seq);
+        }
+    }
+
     private async Task<bool> IsTakenAsync(uint space, HashKey hashKey, NewJob job)
     {
         var name = job.Id.IsEmpty ? default : await FindNameAsync(space, hashKey, job.Id);
@@ -221,9 +274,11 @@ internal sealed class JobLookup(ILeader node)
         node.Host.Read(engine => (Requested.NumberOf(engine, space), engine.HashKey));
 
     private async Task<string> NameAsync(long seq) =>
-        await ReadAsync(seq) is { Seq: > 0 } job ? $"job '{JobMessages.IdOf(job)}'" : "another job";
+        await node.Readers.ReadJobsAsync([seq]) is [{ Seq: > 0 } job]
+            ? $"job '{JobMessages.IdOf(job)}'"
+            : "another job";
 
-    private async Task<JobRecord> ReadAsync(long seq) => (await node.Readers.ReadJobsAsync([seq]))[0];
+    private Task<JobRecord> ReadAsync(long seq) => node.Readers.ReadJobAsync(seq);
 
     private async Task<JobRecord> FindRecordAsync(uint space, HashKey hashKey, byte[] id)
     {

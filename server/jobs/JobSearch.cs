@@ -149,7 +149,11 @@ internal sealed class JobSearch
             i => exist[i] && !ends[i].IsDeleted
                 && (listed[i].Number == 0 || ends[i].NumberInGroup == listed[i].Number))];
         var jobs = await ReadJobsAsync([.. seen.Select(i => listed[i])]);
-        return [.. seen.Zip(jobs, (i, job) => new FoundJob(job, default, ends[i], default, listed[i].After))];
+        return
+        [
+            .. seen.Zip(jobs, (i, job) => new FoundJob(job, default, ends[i], default, listed[i].After))
+                .Where(static found => found.Job.Seq > 0),
+        ];
     }
 
     private async Task<JobRecord[]> ReadJobsAsync(List<ListedRun> runs) =>

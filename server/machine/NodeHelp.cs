@@ -21,6 +21,7 @@ internal static class NodeHelp
         (LogFull, 3, Accepted, ShowNodes),
         (TimeAhead, 3, "Jobs that run go on.", "schedctl cluster accept-time"),
         (ClockJump, 3, "Jobs that run go on.", "schedctl cluster accept-time"),
+        (RecordCorrupt, 3, "Other jobs, and the copies on other nodes, are not affected.", ShowNodes),
         (DiskLow, 2, Accepted, ShowNodes),
         (DiskHung, 2, Others, ShowNodes),
         (MemberAway, 2, $"{Others} Start it, or replace it if its machine is lost.", ShowNodes),

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using Google.Protobuf.WellKnownTypes;
+using Sched.Engine;
 using Sched.Server.Answers;
-using Sched.V1;
+using Trouble = Sched.V1.Trouble;
 
 namespace Sched.Server.Machine;
 
@@ -21,6 +22,9 @@ internal sealed partial class NodeTroubles(string node, TimeProvider time, ILogg
 
     /// <summary>A file of this node's state has changed on the disk.</summary>
     public const string FileDamaged = "FILE_DAMAGED";
+
+    /// <summary>A record in this node's store is corrupt. The node leads only if no healthy node can.</summary>
+    public const string RecordCorrupt = "RECORD_CORRUPT";
 
     /// <summary>This node has known no leader for some time.</summary>
     public const string NoLeader = "NO_LEADER";
@@ -131,6 +135,13 @@ internal sealed partial class NodeTroubles(string node, TimeProvider time, ILogg
             Log.Refusing(logger, refusal.Message);
         }
     }
+
+    public bool IsRaised(string name) => _raised.ContainsKey(name);
+
+    /// <summary>Raises <see cref="RecordCorrupt"/>. It lasts until the store is replaced, or is cleared.</summary>
+    public void ReportCorruption(CorruptRecordException error) => Set(
+        RecordCorrupt,
+        $"The store of node {node} is corrupt. {error.Message} The node leads only if no healthy node can.");
 
     /// <summary>Adds a check to <see cref="AlertCheckFailed"/>, or removes it if there is no error.</summary>
     public void SetCheckError(string check, string? error)

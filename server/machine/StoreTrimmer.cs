@@ -1,3 +1,4 @@
+using Sched.Engine;
 using Sched.Engine.Host;
 using Sched.Raft;
 using Sched.Store;
@@ -8,7 +9,8 @@ namespace Sched.Server.Machine;
 /// Shortens the store's log when enough of it is not needed any more, at a limited speed. The disk space becomes free
 /// after two more checkpoints, because two are kept.
 /// </summary>
-internal sealed partial class StoreTrimmer(StorePart store, EngineHost host, ILogger logger) : IAsyncDisposable
+internal sealed partial class StoreTrimmer(
+    StorePart store, EngineHost host, Action<CorruptRecordException> corruptionFound, ILogger logger) : IAsyncDisposable
 {
     private const long CopiedBytesPerSecond = 20L << 20;
     private const long BytesPerCheckpoint = 256L << 20;
@@ -130,7 +132,7 @@ internal sealed partial class StoreTrimmer(StorePart store, EngineHost host, ILo
                 return null;
             }
 
-            var part = _compactor.TryShorten(isRoomShort);
+            var part = TryShorten(_compactor, isRoomShort);
             _lookedAtBytes = _compactor.LogBytes;
             _nextLookAt = Environment.TickCount64 + (part is null ? (long)PauseMax.TotalMilliseconds : 0);
             return part;
@@ -138,6 +140,20 @@ internal sealed partial class StoreTrimmer(StorePart store, EngineHost host, ILo
         finally
         {
             _gate.Release();
+        }
+    }
+
+    // A part with a corrupt record stays: without the record nothing would show that this store is incomplete.
+    private LogPart? TryShorten(LogCompactor compactor, bool isRoomShort)
+    {
+        try
+        {
+            return compactor.TryShorten(isRoomShort);
+        }
+        catch (CorruptRecordException error)
+        {
+            corruptionFound(error);
+            return null;
         }
     }
 

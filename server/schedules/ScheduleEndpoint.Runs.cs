@@ -40,7 +40,7 @@ internal sealed partial class ScheduleEndpoint
         var answer = applied.Result.Items[0];
         if (answer.Code == ResultCode.WrongState)
         {
-            var run = (await node.Readers.ReadJobsAsync([answer.Seq]))[0];
+            var run = await node.Readers.ReadJobAsync(answer.Seq);
             throw NoRoomForRun(request.Name, JobMessages.IdOf(in run)).ToException();
         }
 

@@ -75,7 +75,7 @@ internal sealed class ScheduleLookup(ILeader node)
             Faults.ThrowIf(view.Revision == missing
                 ? Faults.Internal($"The record of schedule '{name}' cannot be read. Try another node.")
                 : null);
-            var revision = (await node.Readers.ReadJobsAsync([view.Revision]))[0];
+            var revision = await node.Readers.ReadJobAsync(view.Revision);
 
             // If the schedule was changed meanwhile, its old record may be gone.
             if (revision.Template is not null)

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.AspNetCore.Connections;
+using Sched.Engine;
 using Sched.Engine.Host;
 using Sched.Leader;
 using Sched.Server.Answers;
@@ -79,6 +80,7 @@ internal sealed partial class ErrorInterceptor(NodeContext node) : Interceptor
         OverloadedException overloaded => Faults.Overloaded(overloaded.Message),
         RequestFailedException => Faults.RequestFailed(""),
         BrokenStateException => Faults.Stopping(),
+        CorruptRecordException corrupt => Faults.RecordCorrupt(corrupt.Message),
         InvalidProtocolBufferException => Faults.Unreadable(),
         _ => null,
     };
@@ -93,6 +95,11 @@ internal sealed partial class ErrorInterceptor(NodeContext node) : Interceptor
 
     public RpcException Translate(Exception error, ServerCallContext context)
     {
+        if (error is CorruptRecordException corrupt)
+        {
+            node.Troubles.ReportCorruption(corrupt);
+        }
+
         if (FaultOf(error) is { } fault)
         {
             return fault.ToException();

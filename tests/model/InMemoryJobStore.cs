@@ -82,5 +82,11 @@ public sealed class InMemoryJobStore : IJobStore
     /// <summary>As <see cref="Compaction.Forget"/>.</summary>
     public void Forget(JobEngine engine) => _tables.Forget(engine);
 
+    /// <summary>Removes the record of a job, as corruption would.</summary>
+    public void LoseJob(long seq) => _tables.Jobs.Remove(seq);
+
+    /// <summary>Removes the outcome of a job, as corruption would.</summary>
+    public void LoseOutcome(long seq) => _tables.Outcomes.Remove(seq);
+
     private static ReadOnlyMemory<byte> Copy(ReadOnlyMemory<byte> bytes) => bytes.ToArray();
 }

@@ -2,6 +2,7 @@ using FASTER.core;
 using Sched.Engine;
 using Sched.Store;
 using Sched.Tests.Integration.Fakes;
+using Sched.Wire.Format;
 using Xunit;
 
 namespace Sched.Tests.Integration.Store;
@@ -139,16 +140,52 @@ public sealed class FaultTests : IDisposable
     }
 
     [Fact]
-    public async Task A_flipped_bit_in_a_record_stops_the_store()
+    public async Task A_flipped_bit_in_a_value_fails_each_read_of_that_record_only()
     {
         var checkpoint = await FilledAsync();
         FlipBitOf(StoreModel.JobOf(1).Spec.Body.Span);
         using var store = Open(checkpoint);
 
-        Assert.Throws<StoreFailedException>(() => ReadJob(store, 1));
+        var error = Assert.Throws<CorruptRecordException>(() => ReadJob(store, 1));
 
         // The key of the corrupt record.
-        Assert.Matches("[0-9a-f]{16}:[0-9a-f]{16}", await _failed.Task);
+        Assert.Matches("[0-9a-f]{16}:[0-9a-f]{16}", error.Message);
+        Assert.Throws<CorruptRecordException>(() => ReadJob(store, 1));
+        Assert.Equal(2, ReadJob(store, 2).Seq);
+        Assert.False(_failed.Task.IsCompleted);
+    }
+
+    [Fact]
+    public async Task A_flipped_bit_in_a_key_fails_each_read_of_that_record_only()
+    {
+        // The flipped key of job 34 is the key of job 35.
+        const long Seq = 34;
+        var name = new NameRecord { Key = StoreModel.NameKeyOf(-1), Seq = Seq };
+        var outcome = new OutcomeRecord { Seq = 2 * Entries, State = RunState.Dead };
+        var checkpoint = await FilledAsync(store =>
+        {
+            store.Put(name);
+            store.Put(outcome);
+            store.Put(outcome with { State = RunState.Succeeded });
+        });
+        FlipKey(RecordKey.OfJob(Seq), before: StoreModel.JobOf(Seq).Spec.Body.Span);
+        FlipKey(RecordKey.OfName(name.Key), before: StoreModel.JobOf(1).Spec.Body.Span);
+        FlipKey(RecordKey.OfOutcome(outcome.Seq), before: StoreModel.JobOf(1).Spec.Body.Span);
+        using var store = Open(checkpoint);
+        using var reader = store.OpenReader();
+
+        Assert.Throws<CorruptRecordException>(() => ReadJob(store, Seq));
+        Assert.Throws<CorruptRecordException>(() => reader.ReadJobs([Seq], new JobRecord[1]));
+        Assert.Throws<CorruptRecordException>(() => reader.ReadNames([name.Key], new NameRecord[1]));
+
+        // The older outcome must not take the place of the corrupt one.
+        Assert.Throws<CorruptRecordException>(() => reader.ReadOutcomes([outcome.Seq], new OutcomeRecord[1]));
+        Assert.True(StoreModel.IsSame(StoreModel.JobOf(Seq + 1), ReadJob(store, Seq + 1)));
+
+        using var compactor = store.OpenCompactor(new ModelNeeds(static () => Entries), 1L << StoreFormat.PageBits);
+        Assert.Throws<CorruptRecordException>(() => compactor.TryShorten(isRoomShort: true));
+        Assert.Equal(1, ReadJob(store, 1).Seq);
+        Assert.False(_failed.Task.IsCompleted);
     }
 
     private static JobRecord ReadJob(JobStore store, long seq)
@@ -176,14 +213,27 @@ public sealed class FaultTests : IDisposable
         JobStore.Open(options ?? Options, _folder.Path, from, reason => _failed.TrySetResult(reason));
 
     // Large enough that the first records are not on the page that is read on opening.
-    private async Task<StoreCheckpoint> FilledAsync()
+    private async Task<StoreCheckpoint> FilledAsync(Action<JobStore>? putFirst = null)
     {
         using var store = Stores.Open(_folder.Path);
+        putFirst?.Invoke(store);
         store.Apply(0, Entries);
 
         // Only the second checkpoint has an index. Without one, opening reads everything into memory.
         await store.CheckpointAsync(Entries);
         return await store.CheckpointAsync(Entries);
+    }
+
+    // Flips the lowest bit of the last copy of a key that is stored before some content.
+    private void FlipKey(RecordKey key, ReadOnlySpan<byte> before)
+    {
+        var path = Path.Combine(_folder.Path, "hlog.0");
+        var (bytes, keyBytes) = (File.ReadAllBytes(path), new byte[RecordKey.Bytes]);
+        key.Write(keyBytes);
+        var at = bytes.AsSpan(0, bytes.AsSpan().IndexOf(before)).LastIndexOf(keyBytes);
+        Assert.True(at > 0);
+        bytes[at + sizeof(ulong)] ^= 1;
+        File.WriteAllBytes(path, bytes);
     }
 
     private void FlipBitOf(ReadOnlySpan<byte> content)

@@ -12,20 +12,27 @@ internal sealed class FaultyReader(IRecordReader store) : IRecordReader
     /// <summary>The error of each read of a session; null for none.</summary>
     public Exception? SessionError { get; set; }
 
+    /// <summary>Jobs whose records are not found.</summary>
+    public HashSet<long> LostJobs { get; } = [];
+
+    /// <summary>Jobs whose outcomes are not found.</summary>
+    public HashSet<long> LostOutcomes { get; } = [];
+
     public async Task<JobRecord[]> ReadJobsAsync(long[] seqs)
     {
         ReadingJobs?.Invoke(seqs);
-        return await store.ReadJobsAsync(seqs);
+        return Array.ConvertAll(await store.ReadJobsAsync(seqs), job => LostJobs.Contains(job.Seq) ? default : job);
     }
 
     public Task<SessionRecord> ReadSessionAsync(uint number) =>
         SessionError is null ? store.ReadSessionAsync(number) : Task.FromException<SessionRecord>(SessionError);
 
-    public Task<OutcomeRecord> ReadOutcomeAsync(long seq) => store.ReadOutcomeAsync(seq);
+    public async Task<OutcomeRecord> ReadOutcomeAsync(long seq) => (await ReadOutcomesAsync([seq]))[0];
 
     public Task<NameRecord> ReadNameAsync(NameKey key) => store.ReadNameAsync(key);
 
-    public Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) => store.ReadOutcomesAsync(seqs);
+    public async Task<OutcomeRecord[]> ReadOutcomesAsync(long[] seqs) =>
+        Array.ConvertAll(await store.ReadOutcomesAsync(seqs), end => LostOutcomes.Contains(end.Seq) ? default : end);
 
     public Task<EndsPage[]> ReadEndsAsync(long[] pages) => store.ReadEndsAsync(pages);
 

@@ -23,14 +23,18 @@ internal sealed class CalmShell : IDisposable
     private int _submitted;
 
     /// <param name="level">The level at which the group begins; null for the newest.</param>
-    public CalmShell(ICalendar? calendar = null, IJobStore? ownStore = null, int? level = null)
+    /// <param name="readerOf">Creates the leader's reader; null for one with delays and occasional errors.</param>
+    public CalmShell(
+        ICalendar? calendar = null, IJobStore? ownStore = null, int? level = null,
+        Func<EngineHost, IPayloadReader>? readerOf = null)
     {
         var random = new Random(1);
         var store = ownStore ?? new InMemoryJobStore();
         _host = new EngineHost(store);
         Log = new FakeLog(Time, _host, random, new Transcript(Time)) { HasFaults = false };
+        var reader = readerOf?.Invoke(_host) ?? new FakePayloads(store, Time, random);
         Shell = new LeaderShell(
-            Log, _host, _scheduler, Time, new FakePayloads(store, Time, random), () => (ulong)random.NextInt64(),
+            Log, _host, _scheduler, Time, reader, () => (ulong)random.NextInt64(),
             new LeaderOptions
             {
                 Calendar = calendar,

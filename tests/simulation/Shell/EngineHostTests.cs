@@ -202,7 +202,7 @@ public sealed class EngineHostTests : IDisposable
         return output;
     }
 
-    private static ReadOnlySequence<byte> Entry(long term, params Command[] commands)
+    internal static ReadOnlySequence<byte> Entry(long term, params Command[] commands)
     {
         var writer = new EntryWriter();
         writer.Begin(term, clockMs: 3, level: 1);

@@ -25,7 +25,7 @@ public sealed class OutboxTests : IDisposable
         var source = new PayloadSource(
             _host, _reader, new LeaderClock(time), time, new LeaderOptions(),
             NullLogger.Instance);
-        _outbox = new Outbox(new Sink(_sent, _names), source, NullLogger.Instance);
+        _outbox = new Outbox(new Sink(_sent, _names), source, static _ => Task.CompletedTask, NullLogger.Instance);
     }
 
     public void Dispose() => _host.Dispose();

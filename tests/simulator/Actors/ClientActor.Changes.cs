@@ -94,10 +94,14 @@ internal sealed partial class ClientActor
             }
         }
 
-        foreach (var id in late)
+        // A spike has thousands of such jobs, and each request waits for several slow reads.
+        foreach (var ids in late.Chunk(32))
         {
-            var call = _world.Ask(NameOf(id), TicksOf(now), content: null);
-            Note(call, id, (await _client.ChangeDueManyAsync([id], now))[0]);
+            var calls = Array.ConvertAll(ids, id => _world.Ask(NameOf(id), TicksOf(now), content: null));
+            foreach (var (call, id, result) in calls.Zip(ids, await _client.ChangeDueManyAsync(ids, now)))
+            {
+                Note(call, id, result);
+            }
         }
     }
 

@@ -69,7 +69,7 @@ internal sealed partial class SchedNode : IModelReplica, IGroupLog, IDisposable
         Load();
         Log = new ModelLog(world.Raft, number - 1, process, this);
         Shell = new LeaderShell(
-            Log, _host, process.Scheduler, process.Clock, _payloads, process.Random,
+            Log, _host, process.Scheduler, process.Clock, Checked(_payloads), process.Random,
             new LeaderOptions
             {
                 Calendar = new ScheduleCalendar(),
@@ -198,6 +198,9 @@ internal sealed partial class SchedNode : IModelReplica, IGroupLog, IDisposable
         _world.Timeline.Now, Process.FullName, _host.AppliedIndex, _host.AppliedTerm,
         _host.Read(static engine => engine.Digest)));
 
+    // The simulated store loses nothing, so each report of corruption is a false alarm.
+    private CheckedReader Checked(LateReader reader) => new(reader, _host, _world.Fail);
+
     private LateReader NewReader(string what, int failures) => new(
         Process, new Chance(_world.Options.Seed, $"{Process.Name}/{Process.Life}/{what}"),
         _world.Options.ReadUsMax * Timeline.Microsecond, failures);
@@ -281,7 +284,7 @@ internal sealed partial class SchedNode : IModelReplica, IGroupLog, IDisposable
             Host = _host,
             Raft = this,
             Shell = Shell,
-            Readers = _records,
+            Readers = Checked(_records),
             Peers = NewPeers(settings),
             Disk = _diskState,
             Troubles = new NodeTroubles(

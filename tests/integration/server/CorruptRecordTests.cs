@@ -1,0 +1,115 @@
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Sched.Tests.Integration.Raft;
+using Sched.V1;
+using Sched.Wire.Format;
+using Xunit;
+
+namespace Sched.Tests.Integration.Server;
+
+/// <summary>One bit in the key of a job's record flips on the leader's disk.</summary>
+public sealed class CorruptRecordTests
+{
+    private const string Corrupt = "RECORD_CORRUPT";
+
+    private static readonly JobSpec Victim = new()
+    {
+        Id = "victim",
+        Type = "t",
+        Payload = ByteString.CopyFromUtf8("the victim's payload"),
+        Delay = Duration.FromTimeSpan(TimeSpan.FromDays(1)),
+    };
+
+    [Fact]
+    public async Task A_corrupt_leader_raises_the_alert_and_transfers_the_leadership_each_time()
+    {
+        using var cluster = await ScheddGroup.StartAsync(3);
+        await FillAsync(cluster);
+        var corrupt = await cluster.LeaderAsync();
+        FlipKeyOfVictim(corrupt);
+
+        Assert.Equal(Corrupt, (await Refusal.OfAsync(corrupt.Api.GetAsync(Victim.Id))).Reason);
+
+        await Eventually.HoldsAsync(async () => await cluster.LeaderAsync() != corrupt, "a healthy node leads");
+        var healthy = await cluster.LeaderAsync();
+        Assert.Equal(Victim.Payload, (await healthy.Api.GetAsync(Victim.Id)).Spec.Payload);
+        Assert.Contains(
+            (await healthy.Api.GetTroublesAsync()).Troubles,
+            alert => alert.Name == Corrupt && alert.Object == corrupt.Name);
+
+        await Eventually.HoldsAsync(() => TryTransferAsync(cluster, corrupt), "the corrupt node is elected again");
+        await Eventually.HoldsAsync(async () => await cluster.LeaderAsync() != corrupt, "a healthy node leads again");
+    }
+
+    [Fact]
+    public async Task A_single_node_keeps_serving_and_only_the_corrupt_job_reports_the_corruption()
+    {
+        using var cluster = await ScheddGroup.StartAsync(1);
+        await FillAsync(cluster);
+        var api = cluster[0].Api;
+        await api.SubmitAsync(new JobSpec { Id = "other", Type = "t" });
+        FlipKeyOfVictim(cluster[0]);
+
+        // The engine would read the record for a cancellation and for a repeated submit.
+        var cancelled = (await api.CancelAsync(Victim.Id, "other")).Results;
+        Assert.Equal([Corrupt, null], cancelled.Select(static result => result.Error?.Reason));
+        var submitted = (await api.SubmitManyAsync(Victim, new JobSpec { Id = "new", Type = "t" })).Results;
+        Assert.Equal([Corrupt, null], submitted.Select(static result => result.Error?.Reason));
+
+        Assert.Equal(Corrupt, (await Refusal.OfAsync(api.GetAsync(Victim.Id))).Reason);
+        Assert.Equal(["new", "other"], (await ListIdsAsync(api)).Order());
+        Assert.Contains((await api.GetTroublesAsync()).Troubles, static alert => alert.Name == Corrupt);
+    }
+
+    // On a busy machine another node may win the election.
+    private static async Task<bool> TryTransferAsync(ScheddGroup cluster, ScheddNode to)
+    {
+        try
+        {
+            await (await cluster.LeaderAsync()).Api.TransferAsync(to.Name);
+            return true;
+        }
+        catch (RpcException e) when (e.StatusCode == StatusCode.Unavailable)
+        {
+            return false;
+        }
+    }
+
+    private static async Task<List<string>> ListIdsAsync(Api api)
+    {
+        var (ids, request) = (new List<string>(), new ListJobsRequest { Filter = new JobFilter { Queue = "default" } });
+        do
+        {
+            var page = await api.ListAsync(request);
+            ids.AddRange(page.Jobs.Select(static job => job.Spec.Id));
+            request.PageToken = page.NextPageToken;
+        }
+        while (request.PageToken.Length > 0);
+
+        return ids;
+    }
+
+    // Later jobs push the victim out of the store's 64 MB of memory.
+    private static async Task FillAsync(ScheddGroup cluster)
+    {
+        var api = (await cluster.LeaderAsync()).Api;
+        await api.SubmitAsync(Victim);
+        var filler = new JobSpec(Victim) { Id = "", Queue = "filler", Payload = ByteString.CopyFrom(new byte[60_000]) };
+        for (var i = 0; i < 100; i++)
+        {
+            await api.SubmitManyAsync(Enumerable.Repeat(filler, 12));
+        }
+    }
+
+    private static void FlipKeyOfVictim(ScheddNode node)
+    {
+        var path = Path.Combine(node.Folder, "store", "hlog.0");
+        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        var (head, key) = (new byte[1 << 16], new byte[RecordKey.Bytes]);
+        RandomAccess.Read(file, head, 0);
+        RecordKey.OfJob(1).Write(key);
+        var at = head.AsSpan(0, head.AsSpan().IndexOf(Victim.Payload.Span)).LastIndexOf(key) + 12;
+        RandomAccess.Write(file, [(byte)(head[at] ^ 1)], at);
+    }
+}
