@@ -114,7 +114,7 @@ internal sealed partial class FollowUps(
         {
             null => (job.Spec, host.Read(engine => engine.GetQueue(end.Queue).Name)),
             { FirstJob: 0 } => (job.Spec, "default"),
-            _ => (await reader.ReadJobAsync(batch.FirstJob).Spec, batch.FirstQueue),
+            _ => ((await reader.ReadJobAsync(batch.FirstJob)).Spec, batch.FirstQueue),
         };
         var facts = batch is { IsOfRun: false } ? [] : FactsOf(in job, in end, parentQueue, epochUnixMs);
         AddFacts(batch, facts);

@@ -24,7 +24,7 @@ internal sealed class RecordComparison(MemoryReplica reference, JobReader actual
         foreach (var seq in reference.Store.JobSeqs)
         {
             var outcome = One<long, OutcomeRecord>(reference.Store.ReadOutcomes, seq);
-            var (isNeeded, isVisible) = (Engine.NeedsJob(seq), Engine.Exists(in outcome));
+            var (isNeeded, isVisible) = (Engine.NeedsJob(seq), Engine.Retains(in outcome));
             if (isNeeded || isVisible)
             {
                 CompareJob(seq, hasPayload: isNeeded);
