@@ -33,8 +33,8 @@ public sealed partial class JobEngine
     public IReadOnlyList<RefusedFollowUp> RefusedFollowUps => [.. _history.RefusedFollowUps];
 
     /// <summary>
-    /// Lists as many open and failed batches of each namespace as can have alerts, the oldest first. Batches of
-    /// schedule runs are left out, because their schedules have the alerts.
+    /// Lists as many open and failed batches of each namespace as can have alerts, the oldest first. While a
+    /// schedule run's own job has not succeeded, its batch is left out, because that job has the alerts.
     /// </summary>
     public IReadOnlyList<BatchView> ListOpenOrFailedBatches() =>
         [.. _batches.Index.OpenOrFailed(Limits.TroublesMax).Select(static batch => batch.View())];

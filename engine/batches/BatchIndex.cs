@@ -44,7 +44,10 @@ internal sealed class BatchIndex(EntryScope entry) : IDisposable
     public IEnumerable<BatchState> Newest(uint space, long before = long.MaxValue) =>
         Of(space)?.All.GetViewBetween(0, Math.Max(0, before - 1)).Reverse().Select(number => _byNumber[number]) ?? [];
 
-    /// <summary>The oldest open and oldest failed batches of each namespace, except those of schedule runs.</summary>
+    /// <summary>
+    /// The oldest open and the oldest failed batches of each namespace. A schedule run's batch is listed only if it has
+    /// failed although the run's own job has succeeded.
+    /// </summary>
     public IEnumerable<BatchState> OpenOrFailed(int countMax) => _byNamespace.Values
         .SelectMany(batches => batches.Open.Take(countMax).Union(batches.Failed.Take(countMax)))
         .Select(number => _byNumber[number]);
@@ -67,7 +70,7 @@ internal sealed class BatchIndex(EntryScope entry) : IDisposable
     public void Update(BatchState batch) => Relist(batch, new Listing(
         IsUnfinished: !batch.IsOver,
         IsOpen: batch is { Stage: BatchStage.Open, Run.Exists: false },
-        HasFailed: batch is { Run.Exists: false, HasFailed: true },
+        HasFailed: batch.HasFailed && batch.Run is { Exists: false } or { State: RunState.Succeeded },
         batch.IsOwing,
         FinalSinceMs: batch.IsFinal ? batch.EndedMs : null,
         batch.ExpiresMs));

@@ -267,7 +267,7 @@ internal sealed class JobLookup(ILeader node)
         }
 
         var outcome = await node.Readers.ReadOutcomeAsync(name.Seq);
-        return node.Host.Read(engine => engine.Exists(outcome));
+        return node.Host.Read(engine => engine.Retains(outcome));
     }
 
     private (uint Number, HashKey HashKey) FindNamespace(string space) =>
@@ -333,9 +333,10 @@ internal sealed class JobLookup(ILeader node)
         }
 
         var outcome = await node.Readers.ReadOutcomeAsync(job.Seq);
-        if (!node.Host.Read(engine => engine.Exists(outcome)))
+        var (exists, batch) = node.Host.Read(engine => (engine.Exists(outcome), engine.BatchOf(outcome.Seq)));
+        if (!exists)
         {
-            return null;
+            return batch.Length == 0 ? null : messages.OfExpiredMember(in job, in outcome, batch);
         }
 
         var message = messages.OfFinished(Shown(node, in job), QueueName(outcome.Queue), outcome);

@@ -92,6 +92,15 @@ internal sealed record JobMessages(long EpochUnixMs, string Namespace)
         return message;
     }
 
+    /// <summary>A job whose retention has passed, but whose batch still has its ID. Shows only the outcome.</summary>
+    public Job OfExpiredMember(in JobRecord job, in OutcomeRecord outcome, string batch)
+    {
+        var message = OfFinished(in job, queue: "", outcome with { Detail = default });
+        message.Spec = new WireSpec { Id = message.Spec.Id, Type = message.Spec.Type };
+        message.MemberOf = batch;
+        return message;
+    }
+
     /// <summary>What a worker said about the last attempt, or else how the job ended.</summary>
     public static string TextOf(in OutcomeRecord end) =>
         end is not { State: RunState.Expired, Detail.IsEmpty: true } ? TextOf(end.Detail, end.End)

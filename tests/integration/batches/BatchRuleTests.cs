@@ -115,6 +115,19 @@ public sealed class BatchRuleTests : IAsyncLifetime
         Assert.Equal(1, await CountFollowUpsAsync());
     }
 
+    [Fact]
+    public async Task After_its_retention_a_job_of_an_open_batch_is_a_duplicate_and_shows_only_its_outcome()
+    {
+        var batch = await Jobs.OpenBatchAsync("b", stop: Stop);
+        await batch.EnqueueAsync(new Crawl(0), "a", Stop);
+
+        await _sched.AdvanceAsync(TimeSpan.FromHours(25));
+
+        Assert.Equal(new BatchEnqueueResult(0, 1), await batch.EnqueueAsync(new Crawl(0), "a", Stop));
+        var job = await Client.GetAsync("b/a", Stop);
+        Assert.Equal((JobState.Succeeded, "b", 0), (job.State, job.Message.MemberOf, job.Payload.Length));
+    }
+
     private ValueTask<int> CountFollowUpsAsync() =>
         Client.ListAsync(new() { Type = "next" }, cancellationToken: Stop).CountAsync(Stop);
 

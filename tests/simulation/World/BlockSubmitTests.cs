@@ -223,6 +223,7 @@ public sealed class BlockSubmitTests
             new($"accepted {job.Duplicate} {job.Existing}", job.Id, job.DueAt);
 
         public static Answer Of(SchedException error) => new(
-            $"rejected {error.Reason} {error.Code} {string.Join(',', error.Fields.Select(static field => field.Path))}");
+            $"rejected {error.Reason} {error.Code} "
+            + string.Join(',', error.Fields.Select(static field => field.Path)));
     }
 }

@@ -161,6 +161,7 @@ public sealed class BatchOutcomeTests : IDisposable
         _engine.PassHours(0.1);
 
         Assert.Equal([OnBatchEnd], _engine.Callbacks);
+        Assert.Equal("b", Assert.Single(_engine.Engine.ListOpenOrFailedBatches()).Name);
         Assert.Equal((0, true), (Schedule.SucceededMs, Schedule.HasLastRunFailed));
         _engine.Apply("accept-batch b");
         Assert.Equal([OnBatchEnd, OnBatchSuccess], _engine.Callbacks);

@@ -55,8 +55,9 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             Require(isAsKnown, $"The engine shows batch '{batch.Name}' as {view}.");
         }
 
-        var alerting = state.Batches.Where(
-            static batch => batch.Run is null && (batch.HasFailed || batch is { IsClosed: false, IsCancelled: false }));
+        var alerting = state.Batches.Where(static batch => batch
+            is { HasFailed: true, Run: null or { State: RunState.Succeeded } }
+            or { IsClosed: false, IsCancelled: false, Run: null });
         Require(
             alerting.Select(static batch => batch.Number).Order().SequenceEqual(
                 engine.ListOpenOrFailedBatches().Select(static batch => batch.Number).Order()),

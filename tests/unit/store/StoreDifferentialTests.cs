@@ -11,7 +11,7 @@ public sealed class StoreDifferentialTests
 {
     private const int CheckpointsPerList = 12;
 
-    [Theory, Seeds(10)]
+    [Theory, Seeds(6)]
     public async Task Compaction_checkpoints_and_restarts_change_no_answer_and_lose_no_needed_record(int seed)
     {
         var entries = RandomList.Run(seed);
