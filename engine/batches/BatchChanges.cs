@@ -60,7 +60,7 @@ internal sealed class BatchChanges(
             return Result.Of(missing);
         }
 
-        if (close.Cancel is not { } cancel || batch.Stage == BatchStage.Cancelled)
+        if (close.Cancel is not { } cancel || batch is { Stage: BatchStage.Cancelled, Live: 0 })
         {
             batches.Close(batch);
             return Result.Of(ResultCode.Done, batch.Number);

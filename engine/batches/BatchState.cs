@@ -132,6 +132,7 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     public BatchView View() => new(number, space, name)
     {
         IsOfRun = Run.Exists,
+        HasRunFailed = Run.Exists && Stage != BatchStage.Open && Run.State != RunState.Succeeded,
         Stage = Stage,
         OpenedBy = OpenedBy,
         OpenedMs = OpenedMs,

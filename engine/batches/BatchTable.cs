@@ -166,8 +166,8 @@ internal sealed partial class BatchTable : IDisposable
     /// <summary>Drops the follow-ups of a batch. The caller cancels its jobs.</summary>
     public void Cancel(BatchState batch)
     {
-        batch.Stage = BatchStage.Cancelled;
-        (batch.DoneMs, batch.EndedMs) = (_entry.ClockMs, _entry.SteadyMs);
+        batch.DoneMs = batch.Stage == BatchStage.Cancelled ? batch.DoneMs : _entry.ClockMs;
+        (batch.Stage, batch.EndedMs) = (BatchStage.Cancelled, _entry.SteadyMs);
         DropFollowUps(batch);
         Index.Update(batch);
     }

@@ -11,6 +11,9 @@ public sealed record BatchView(long Number, uint Namespace, string Name)
     /// <summary>Whether it is the batch of a run, which has its number and is its first job.</summary>
     public bool IsOfRun { get; init; }
 
+    /// <summary>Whether it is the batch of a run whose own job has finished without success.</summary>
+    public bool HasRunFailed { get; init; }
+
     /// <summary>The caller that opened it.</summary>
     public string OpenedBy { get; init; } = "";
 

@@ -15,6 +15,9 @@ internal struct RunOfBatch : IRow
     /// <summary>How the run itself ended.</summary>
     public RunState State;
 
+    /// <summary>The outcome of the whole work that the schedule has recorded last.</summary>
+    public RunState Recorded;
+
     /// <summary>See <see cref="RunTerms.Day"/>; 0 when the end was written down.</summary>
     public int Day;
 
@@ -32,6 +35,7 @@ internal struct RunOfBatch : IRow
         fields.Pass(ref Exists);
         fields.Pass(ref IsCounted);
         fields.Pass(ref State);
+        fields.Pass(ref Recorded);
         fields.Pass(ref Day);
         fields.Pass(ref RunMs);
         fields.Pass(ref Schedule);

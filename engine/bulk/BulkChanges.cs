@@ -27,6 +27,11 @@ internal sealed class BulkChanges(
             return Result.Of(ResultCode.OutOfBounds);
         }
 
+        if (start.Scope.Batch != 0 && bulk.FindOrReplace(start) is { } running)
+        {
+            return Result.Of(ResultCode.Duplicate, running.Number);
+        }
+
         if (bulk.Find(start.Namespace, start.Id) is { } known)
         {
             var isSame = known.Command.Change == start.Change && known.Command.Scope == start.Scope

@@ -44,6 +44,26 @@ internal sealed partial class BulkTable(EntryScope entry)
 
     public BulkView? Find(string space, string id) => Array.FindLast(Of(space), change => change.Command.Id == id);
 
+    /// <summary>
+    /// Returns the running cancellation that makes this one of a batch unnecessary, or null. One that was stopped, or
+    /// that lacks the force of this one, is removed.
+    /// </summary>
+    public BulkView? FindOrReplace(StartBulkChange cancellation)
+    {
+        if (Find(cancellation.Namespace, cancellation.Id) is not { } known)
+        {
+            return null;
+        }
+
+        if (IsRunningCancellation(known) && (known.Command.Change.IsForced || !cancellation.Change.IsForced))
+        {
+            return known;
+        }
+
+        Remove(known);
+        return null;
+    }
+
     public BulkView Add(StartBulkChange start, long lastSeq, long lastOutcome, FencingToken nextToken)
     {
         var change = new BulkView(++_lastNumber, Own(start))

@@ -27,7 +27,7 @@ internal sealed partial class JobChanges
     {
         // The jobs that a run has added belong to its work.
         var batch = history.Batches.OfRun(seq);
-        var hasMore = batch is { TakesJobs: true };
+        var hasMore = batch is { Live: > 0 };
         if (hasMore)
         {
             history.Cancel(batch!, isForced);
@@ -35,9 +35,12 @@ internal sealed partial class JobChanges
 
         if (!runs.Live[seq])
         {
-            return !history.TryFindEnd(seq, out var end) ? new Answer(ResultCode.JobNotFound)
-                : hasMore && end.State == RunState.Succeeded ? lookup.Show(seq)
-                : CancelEnded(in end);
+            if (history.TryFindEnd(seq, out var end) && !(hasMore && end.State == RunState.Succeeded))
+            {
+                return CancelEnded(in end);
+            }
+
+            return hasMore && lookup.TryShowTaken(seq, out var run) ? run : new Answer(ResultCode.JobNotFound);
         }
 
         if (!runs.TryGetSlot(seq, out var slot) || runs[slot].State != RunState.Leased)

@@ -24,22 +24,16 @@ internal sealed partial class RunHistory
         _refused.Add(new RefusedFollowUp(followUp, code, entry.SteadyMs));
     }
 
-    /// <summary>Follow-ups that have not been submitted yet, in the order of the runs that they follow.</summary>
+    /// <summary>
+    /// Follow-ups that have not been submitted yet, in the order of the runs that they follow, and then those of
+    /// batches. Neither kind can take more than half of the list from the other.
+    /// </summary>
     public IReadOnlyList<FollowUp> ListFollowUps(int countMax)
     {
-        var listed = new List<FollowUp>();
-        foreach (var (seq, number, kind, _) in _followUps)
-        {
-            if (listed.Count == countMax)
-            {
-                break;
-            }
-
-            listed.Add(new FollowUp(seq, number, kind));
-        }
-
-        listed.AddRange(batches.FollowUps.Take(countMax - listed.Count));
-        return listed;
+        FollowUp[] ofBatches = [.. batches.FollowUps.Take(countMax)];
+        var ofJobs = _followUps.Take(countMax - Math.Min(ofBatches.Length, countMax / 2))
+            .Select(static owed => new FollowUp(owed.Seq, owed.Number, owed.Kind));
+        return [.. ofJobs.Concat(ofBatches).Take(countMax)];
     }
 
     /// <summary>Takes a follow-up off the list; false if it is not there.</summary>

@@ -20,8 +20,11 @@ internal static class CommandJobs
     public static bool Has(JobSpec job)
     {
         var body = JobBody.Read(job.Body);
-        return Has(body.Type, body.ContentType) || HasFollowUp(job.OnSuccess) || HasFollowUp(job.OnDead);
+        return Has(body.Type, body.ContentType) || HasFollowUp(job);
     }
+
+    /// <summary>Whether one of the jobs that follow this one is a command.</summary>
+    public static bool HasFollowUp(JobSpec job) => HasFollowUp(job.OnSuccess) || HasFollowUp(job.OnDead);
 
     private static bool HasFollowUp(ReadOnlyMemory<byte> template) =>
         !template.IsEmpty && Has(FollowUpTemplate.Read(template).Job);

@@ -22,7 +22,11 @@ internal static class BatchFailure
                 static cause => $"{cause.Count:N0} {cause.What}"));
     }
 
-    public static string Remedy(BatchView batch) => batch.Unsuccessful > 0 && batch.Unsuccessful == batch.Dead
-        ? "Requeue or cancel the failed jobs, or accept the batch."
-        : "It succeeds only if you accept it.";
+    public static string Remedy(BatchView batch) => batch switch
+    {
+        { HasRunFailed: true } => "The job of its schedule run has not succeeded. If it is dead, requeue it.",
+        { Dead: > 0 } when batch.Unsuccessful == batch.Dead =>
+            "Requeue or cancel the failed jobs while they are retained, or accept the batch.",
+        _ => "It succeeds only if you accept it.",
+    };
 }

@@ -48,7 +48,8 @@ internal sealed partial class JobEndpoint
         {
             var space = Requested.Namespace(request.Namespace);
             await node.Shell.BarrierAsync(context.CancellationToken);
-            await FindBatchAsync(space, request.Name, Caller.Of(context));
+            var batch = await FindBatchAsync(space, request.Name, Caller.Of(context));
+            ThrowIf(await FaultOfFollowUpsAsync(batch, space, Caller.Of(context)));
             return await ChangeBatchAsync(new CloseBatch(space, request.Name), space, request.Name, context);
         });
 
@@ -68,7 +69,8 @@ internal sealed partial class JobEndpoint
         {
             var space = Requested.Namespace(request.Namespace);
             await node.Shell.BarrierAsync(context.CancellationToken);
-            await FindBatchAsync(space, request.Name, Caller.Of(context));
+            var batch = await FindBatchAsync(space, request.Name, Caller.Of(context));
+            ThrowIf(await FaultOfFollowUpsAsync(batch, space, Caller.Of(context)));
             return await ChangeBatchAsync(new AcceptBatch(space, request.Name), space, request.Name, context);
         });
 
@@ -78,7 +80,7 @@ internal sealed partial class JobEndpoint
             var space = Requested.Namespace(request.Namespace);
             await node.Shell.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            return MessageOf(await FindBatchAsync(space, request.Name, Caller.Of(context)), space, epoch);
+            return MessageOf(await FindBatchAsync(space, request.Name, Caller.Of(context), isRead: true), space, epoch);
         });
 
     public override Task<ListBatchesResponse> ListBatches(ListBatchesRequest request, ServerCallContext context) =>
@@ -127,28 +129,32 @@ internal sealed partial class JobEndpoint
             : throw Faults.Of(ResultCode.BatchNotFound, name)!.ToException();
     }
 
-    /// <summary>
-    /// Refuses jobs for a batch that another name has opened. The batch of a run opens with its first job.
-    /// </summary>
+    /// <summary>Rejects jobs for a batch that the caller may not add to, and opens the batch of a run.</summary>
     private async Task CheckBatchesAsync(
         string space, IEnumerable<string> names, Caller caller, CancellationToken token)
     {
         foreach (var name in names.Where(static name => name.Length > 0).Distinct())
         {
-            // Any job of a batch can add to it, and a worker can get any job of its namespace.
-            var batch = Look(space, name) ?? await OpenOfRunAsync(space, name, caller, token);
-            var mayAdd = batch is null || caller.Holder.May(Right.Work, space)
-                || await MayUseAsync(batch, space, caller);
+            if ((Look(space, name) ?? await OpenOfRunAsync(space, name, caller, token)) is not { } batch)
+            {
+                continue;
+            }
+
+            var mayAdd = WorksOn(batch, space, caller) || await MayUseAsync(batch, space, caller);
             ThrowIf(mayAdd ? null : BatchNotFound(name));
+
+            // The first job chooses the default queue of the batch's follow-ups.
+            ThrowIf(batch.FirstJob == 0 ? await FaultOfFollowUpsAsync(batch, space, caller) : null);
         }
     }
 
-    /// <summary>Returns null if there is neither such a run nor such a batch.</summary>
+    /// <summary>Returns null if there is neither such a run for this caller nor such a batch.</summary>
     private async Task<BatchView?> OpenOfRunAsync(string space, string name, Caller caller, CancellationToken token)
     {
         await node.Shell.BarrierAsync(token);
         var run = await _lookup.FindRecordAsync(space, name);
-        if (run.Instant is not null)
+        if (run.Instant is not null && (MayUse(in run, space, caller)
+            || caller.Holder.MayTakeFrom(space, node.Host.Read(engine => engine.GetQueue(run.Queue).Name))))
         {
             ThrowIf(await _lookup.RefusalOfBatchAsync(space, name, token));
             var batch = new NewJob { Id = Encoding.UTF8.GetBytes(name) };
@@ -163,18 +169,29 @@ internal sealed partial class JobEndpoint
     private BatchView? Look(string space, string name) => node.Host.Read(engine =>
         engine.TryGetNamespace(space, out var number) ? engine.FindBatch(number, name) : null);
 
-    // Who may run the jobs of a schedule may also add jobs to their batches.
-    private async Task<bool> MayUseAsync(BatchView batch, string space, Caller caller) =>
-        caller.MayOperate(space)
-        || (batch.IsOfRun && caller.Holder.May(Right.Work, space))
-        || caller.Owns(JobBody.Read((await node.Readers.ReadJobAsync(batch.Number)).Spec.Body).Owner);
+    // A worker that may run the batch's first job may add jobs and read the batch, but not change it otherwise.
+    private static bool WorksOn(BatchView batch, string space, Caller caller) =>
+        batch.FirstJob != 0 && caller.Holder.MayTakeFrom(space, batch.FirstQueue);
 
-    private async Task<BatchView> FindBatchAsync(string space, string name, Caller caller)
+    private static bool MayUse(in JobRecord record, string space, Caller caller) =>
+        caller.MayOperate(space) || caller.Owns(JobBody.Read(record.Spec.Body).Owner);
+
+    private async Task<bool> MayUseAsync(BatchView batch, string space, Caller caller) =>
+        caller.MayOperate(space) || MayUse(await node.Readers.ReadJobAsync(batch.Number), space, caller);
+
+    // Letting a follow-up run needs the command role, if it is a command.
+    private async Task<Fault?> FaultOfFollowUpsAsync(BatchView batch, string space, Caller caller) =>
+        caller.Holder.May(Right.Command, space)
+            ? null
+            : caller.FaultOfRun(CommandJobs.HasFollowUp((await node.Readers.ReadJobAsync(batch.Number)).Spec), space);
+
+    private async Task<BatchView> FindBatchAsync(string space, string name, Caller caller, bool isRead = false)
     {
         var found = node.Host.Read(engine => engine.FindBatch(Requested.NumberOf(engine, space), name));
 
         // Like a job, the batch of another caller does not exist for an application.
-        return found is not null && (!caller.IsOwnOnly || await MayUseAsync(found, space, caller))
+        return found is not null && (!caller.IsOwnOnly || (isRead && WorksOn(found, space, caller))
+            || await MayUseAsync(found, space, caller))
             ? found
             : throw Faults.Of(ResultCode.BatchNotFound, name)!.ToException();
     }

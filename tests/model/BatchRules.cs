@@ -104,7 +104,7 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
             return;
         }
 
-        if (close.Cancel is null || batch.IsCancelled)
+        if (close.Cancel is null || batch is { IsCancelled: true, IsQuiet: true })
         {
             Expect.Code(result, ResultCode.Done);
             Close(batch);

@@ -29,8 +29,14 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
     }
 
     /// <summary>Starts a change, whatever the limits are.</summary>
-    public void Insist(StartBulkChange start) => _changes.Add(new ModelBulk(
-        ++_last, start, state.ClockMs, state.LastSeq, state.LastOutcome, FencingToken.None));
+    public void Insist(StartBulkChange start)
+    {
+        if (!IsCancelling(start))
+        {
+            _changes.Add(new ModelBulk(
+                ++_last, start, state.ClockMs, state.LastSeq, state.LastOutcome, FencingToken.None));
+        }
+    }
 
     /// <summary>What the audit compares before and after a command.</summary>
     public string Describe(string space, string id) =>
@@ -63,6 +69,11 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         if (!state.Namespaces.ContainsKey(start.Namespace))
         {
             return ResultCode.NamespaceNotFound;
+        }
+
+        if (start.Scope.Batch != 0 && IsCancelling(start))
+        {
+            return ResultCode.Duplicate;
         }
 
         if (Find(start.Namespace, start.Id) is { } known)
@@ -112,6 +123,15 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
             End(bulk);
             _changes.RemoveAll(change => change == bulk && change.Start.Scope.Batch != 0);
         }
+    }
+
+    // A batch's cancellation replaces one that was stopped or has less force.
+    private bool IsCancelling(StartBulkChange start)
+    {
+        var known = Find(start.Namespace, start.Id);
+        var suffices = known is { EndedMs: null } && (known.Start.Change.IsForced || !start.Change.IsForced);
+        _changes.RemoveAll(change => change == known && !suffices);
+        return suffices;
     }
 
     private ModelBulk? Find(string space, string id) =>

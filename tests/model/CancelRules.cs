@@ -21,7 +21,7 @@ internal sealed class CancelRules(ModelState state)
         for (var i = 0; i < cancel.Jobs.Length; i++)
         {
             var id = Encoding.UTF8.GetString(cancel.Jobs[i].Id.Span);
-            if (!space.RunsById.TryGetValue(id, out var run) || !state.Exists(run))
+            if (!space.RunsById.TryGetValue(id, out var run) || !(state.Exists(run) || HasMore(run)))
             {
                 Expect.Answer(result.Items[i], ResultCode.JobNotFound, null, $"cancel of '{id}'");
                 continue;
@@ -33,15 +33,15 @@ internal sealed class CancelRules(ModelState state)
 
     public ResultCode Cancel(ModelRun run, bool isForced, EffectsReader effects)
     {
-        var batch = ModelState.BatchOpenedBy(run);
-        var hasMore = batch is { TakesJobs: true };
+        var hasMore = HasMore(run);
         if (hasMore)
         {
-            state.CancelAll(batch!, isForced);
+            state.CancelAll(run.Batch!, isForced);
         }
 
         switch (run.State)
         {
+            case var _ when !state.Exists(run):
             case RunState.Cancelled:
             case RunState.Succeeded when hasMore:
                 return ResultCode.Done;
@@ -62,6 +62,8 @@ internal sealed class CancelRules(ModelState state)
                 return ResultCode.Done;
         }
     }
+
+    private static bool HasMore(ModelRun run) => ModelState.BatchOpenedBy(run) is { IsQuiet: false };
 
     private static void Ask(ModelRun run, EffectsReader effects)
     {

@@ -31,6 +31,9 @@ internal sealed class ModelBatch(string space, string name, OpenBatch open, long
     /// <summary>How long all its jobs took when they had ended for the first time.</summary>
     public int RunMs { get; set; }
 
+    /// <summary>The outcome that the schedule has recorded last.</summary>
+    public RunState Recorded { get; set; }
+
     public bool IsClosed { get; set; }
     public bool IsCancelled { get; set; }
     public bool IsDone { get; set; }

@@ -482,11 +482,12 @@ internal sealed partial class ModelState
         }
 
         var (end, runMs) = batch is null ? (run.State, run.RunMs) : (batch.EndOfRun, batch.RunMs);
-        if (isCorrected && !run.HasEndedForSchedule)
+        if (isCorrected && (!run.HasEndedForSchedule || end == batch?.Recorded))
         {
             return;
         }
 
+        batch?.Recorded = end;
         run.HasEndedForSchedule = true;
         schedule.NoteEnd(run.Seq, end, runMs);
         schedule.Days.Add(run.Day, ModelDays.OutcomeOf(end), runs: 0, runMs);

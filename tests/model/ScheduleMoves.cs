@@ -93,7 +93,7 @@ internal sealed class ScheduleMoves(ModelState state)
 
     public void Stop(ModelRun run, bool isForced)
     {
-        if (ModelState.BatchOpenedBy(run) is { IsCancelled: false } batch)
+        if (ModelState.BatchOpenedBy(run) is ({ IsCancelled: false } or { IsQuiet: false }) and var batch)
         {
             state.CancelAll(batch, isForced);
         }

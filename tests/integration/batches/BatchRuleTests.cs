@@ -128,6 +128,18 @@ public sealed class BatchRuleTests : IAsyncLifetime
         Assert.Equal((JobState.Succeeded, "b", 0), (job.State, job.Message.MemberOf, job.Payload.Length));
     }
 
+    [Fact]
+    public async Task A_follow_up_that_is_due_after_the_end_of_time_is_rejected_immediately()
+    {
+        var late = new JobRequest { Type = "next", Due = _sched.Now.AddYears(50) };
+
+        var error = await Assert.ThrowsAsync<SchedException>(() => Client.Batches.OpenAsync(
+            "b", new JobRequest { Type = "next" }.Then(late), cancellationToken: Stop));
+
+        Assert.Equal(SchedReasons.InvalidField, error.Reason);
+        Assert.EndsWith("on_success.on_success.due", Assert.Single(error.Fields).Path, StringComparison.Ordinal);
+    }
+
     private ValueTask<int> CountFollowUpsAsync() =>
         Client.ListAsync(new() { Type = "next" }, cancellationToken: Stop).CountAsync(Stop);
 

@@ -37,6 +37,19 @@ public sealed class BatchLimitTests
         Assert.Equal(ResultCode.Done, engine.Apply("submit q"));
     }
 
+    [Fact]
+    public void A_backlog_of_job_follow_ups_does_not_starve_those_of_batches()
+    {
+        using var engine = new BatchEngine();
+        engine.Apply("submit q on-success=s times=2; open-batch b on-end=e; close-batch b");
+        engine.RunNext("success");
+        engine.RunNext("success");
+
+        Assert.Equal(
+            [FollowUpKind.OnSuccess, FollowUpKind.OnBatchEnd],
+            engine.Engine.ListFollowUps(2).Select(owed => owed.Kind));
+    }
+
     [Fact, Trait("Takes", "long")]
     public void Opening_a_batch_does_not_scan_finished_batches_and_the_oldest_make_room()
     {

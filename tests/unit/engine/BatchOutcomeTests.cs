@@ -168,5 +168,48 @@ public sealed class BatchOutcomeTests : IDisposable
         Assert.Equal((_engine.Engine.ClockMs, false), (Schedule.SucceededMs, Schedule.HasLastRunFailed));
     }
 
+    [Fact]
+    public void Cleaning_up_an_accepted_batch_is_not_another_success_of_its_schedule()
+    {
+        var run = _engine.StartScheduleRun();
+        _engine.Apply($"submit q id=part batch=b; ack 1 {run} success");
+        _engine.RunNext("fail");
+        _engine.Apply("accept-batch b");
+        var acceptedMs = Schedule.SucceededMs;
+        _engine.PassHours(1);
+
+        _engine.Apply("cancel part");
+
+        Assert.Equal(acceptedMs, Schedule.SucceededMs);
+    }
+
+    [Theory]
+    [InlineData("cancel run force", true)]
+    [InlineData("bulk-stop cancel-batch-2; cancel run", false)]
+    public void Cancelling_a_run_again_adds_force_or_restarts_a_stopped_cancellation(string again, bool isForced)
+    {
+        var run = _engine.StartScheduleRun();
+        _engine.Apply($"submit q id=part batch=b; ack 1 {run} success");
+        _engine.LeaseNext();
+        _engine.Apply("cancel run");
+
+        Assert.Equal(ResultCode.Done, _engine.Apply(again));
+
+        _engine.Apply("bulk-step 2 3 last");
+        Assert.Equal(isForced ? 0 : 1, _engine.Batch!.Live);
+        Assert.Equal(isForced ? null : true, _engine.Engine.FindRun(3)?.IsCancelling);
+    }
+
+    [Fact]
+    public void A_run_can_be_cancelled_after_the_retention_of_its_own_job()
+    {
+        var run = _engine.StartScheduleRun();
+        _engine.Apply($"submit q id=part batch=b delay=999000000; ack 1 {run} success");
+        _engine.PassHours(25);
+
+        Assert.Equal(ResultCode.Done, _engine.Apply("cancel run"));
+        Assert.Equal(BatchStage.Cancelled, _engine.Batch!.Stage);
+    }
+
     private ScheduleView Schedule => _engine.Engine.FindSchedule(1)!;
 }

@@ -1,0 +1,67 @@
+using Sched.Sdk;
+using Xunit;
+
+namespace Sched.Tests.Integration.Access;
+
+/// <summary>A worker can add jobs to the batches that it works on, and cannot control them.</summary>
+public sealed class BatchAccessTests(GuardedGroup group) : IClassFixture<GuardedGroup>
+{
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task A_worker_adds_to_a_schedule_run_of_its_queue_but_cannot_cancel_or_accept_it()
+    {
+        using var owner = group.Connect(await group.TokenAsync("run-owner", V1.Right.Operate));
+        using var worker = await ConnectWorkerAsync("run-worker", "reports");
+        using var outsider = await ConnectWorkerAsync("run-outsider", "thumbs");
+        var job = new JobRequest { Type = "t", Queue = "reports" };
+        await owner.Schedules.PutAsync(
+            new ScheduleRequest { Name = "yearly", Times = new ScheduleTimes { Cron = ["0 0 1 1 *"] }, Job = job },
+            Stop);
+        var run = (await owner.Schedules.TriggerAsync("yearly", cancellationToken: Stop)).Id;
+        var part = job with { Id = "a", Batch = run };
+
+        await RejectedAsync(SchedReasons.BatchNotFound, outsider.SubmitAsync(part, Stop));
+        await RejectedAsync(SchedReasons.BatchNotFound, owner.Batches.GetAsync(run, Stop));
+
+        await worker.SubmitAsync(part, Stop);
+        Assert.Equal(2, (await worker.Batches.GetAsync(run, Stop)).Jobs);
+        await RejectedAsync(SchedReasons.BatchNotFound, outsider.SubmitAsync(part with { Id = "b" }, Stop));
+        await RejectedAsync(SchedReasons.BatchNotFound, worker.Batches.CancelAsync(run, Stop));
+        await RejectedAsync(SchedReasons.BatchNotFound, worker.Batches.CloseAsync(run, Stop));
+        await RejectedAsync(SchedReasons.BatchNotFound, worker.Batches.AcceptAsync(run, Stop));
+    }
+
+    [Fact]
+    public async Task Only_the_command_role_can_steer_or_release_a_command_follow_up()
+    {
+        using var owner = group.Connect(await group.TokenAsync("shell-owner", V1.Right.Submit, V1.Right.Command));
+        using var operate = group.Connect(await group.TokenAsync("shell-operator", V1.Right.Operate));
+        using var worker = await ConnectWorkerAsync("shell-worker", "shell");
+        await owner.Batches.OpenAsync("shell", new JobRequest { Type = "command" }, cancellationToken: Stop);
+        var first = new JobRequest { Id = "a", Batch = "shell", Type = "t", Queue = "shell" };
+
+        await RejectedAsync(SchedReasons.BatchNotFound, worker.SubmitAsync(first, Stop));
+        await RejectedAsync(SchedReasons.NotAllowed, operate.SubmitAsync(first, Stop));
+        await RejectedAsync(SchedReasons.NotAllowed, operate.Batches.CloseAsync("shell", Stop));
+        await RejectedAsync(SchedReasons.NotAllowed, operate.Batches.AcceptAsync("shell", Stop));
+
+        await owner.SubmitAsync(first, Stop);
+        await worker.SubmitAsync(first with { Id = "b" }, Stop);
+        Assert.Equal(2, (await owner.Batches.CloseAsync("shell", Stop)).Jobs);
+    }
+
+    private async Task<SchedClient> ConnectWorkerAsync(string name, string queue) =>
+        group.Connect((await group.Admin.CreateTokenAsync(new V1.CreateTokenRequest
+        {
+            Name = name,
+            Grants =
+            {
+                new V1.Grant { Right = V1.Right.Submit, Namespace = GuardedGroup.Shop },
+                new V1.Grant { Right = V1.Right.Work, Namespace = GuardedGroup.Shop, Queues = { queue } },
+            },
+        })).Secret);
+
+    private static async Task RejectedAsync(string reason, Task call) =>
+        Assert.Equal(reason, (await Assert.ThrowsAsync<SchedException>(() => call)).Reason);
+}
