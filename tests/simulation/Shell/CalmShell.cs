@@ -26,7 +26,7 @@ internal sealed class CalmShell : IDisposable
     /// <param name="readerOf">Creates the leader's reader; null for one with delays and occasional errors.</param>
     public CalmShell(
         ICalendar? calendar = null, IJobStore? ownStore = null, int? level = null,
-        Func<EngineHost, IPayloadReader>? readerOf = null)
+        Func<EngineHost, IPayloadReader>? readerOf = null, Func<BulkView, Task<BulkStep>>? nextBulkStep = null)
     {
         var random = new Random(1);
         var store = ownStore ?? new InMemoryJobStore();
@@ -38,6 +38,7 @@ internal sealed class CalmShell : IDisposable
             new LeaderOptions
             {
                 Calendar = calendar,
+                NextBulkStep = nextBulkStep,
                 LevelAtStart = () => level ?? Levels.Newest,
                 IsDiskHung = () => IsDiskHung,
                 IsFull = () => TakeFault() is { } fault ? throw fault : IsFull,

@@ -9,6 +9,9 @@ internal sealed class JudgedEngine : IDisposable
 {
     private const int EntriesPerForget = 20;
 
+    // 64 run numbers for each millisecond from 2020 to the epoch.
+    private const long RestoredLastSeq = 12_120_883_200_000;
+
     private readonly InMemoryJobStore _store = new();
     private readonly Judge _judge;
     private long _index;
@@ -31,6 +34,9 @@ internal sealed class JudgedEngine : IDisposable
     /// <summary>The commands of the last entry.</summary>
     public IReadOnlyList<Command> Commands { get; private set; } = [];
 
+    /// <summary>The results of <see cref="Commands"/>.</summary>
+    public IReadOnlyList<Result> Results { get; private set; } = [];
+
     /// <summary>Number of jobs that the engine has accepted.</summary>
     public long Submitted { get; private set; }
 
@@ -46,6 +52,7 @@ internal sealed class JudgedEngine : IDisposable
         Commands = entry.Commands;
         var results = new Result[entry.Commands.Length];
         Engine.Apply(entry.Header, entry.Commands, results, Effects);
+        Results = results;
         tamper?.Invoke(results, Effects, _store);
         Submitted += entry.Commands.Zip(results)
             .Where(pair => pair.First is SubmitJobs or SubmitBlock)
@@ -81,6 +88,22 @@ internal sealed class JudgedEngine : IDisposable
         var snapshot = SnapshotBytes.Of(Engine);
         Engine.Dispose();
         Engine = snapshot.Restore(_store);
+    }
+
+    /// <summary>
+    /// Continues as a new cluster that was restored from a backup: run numbers and fencing tokens jump, and all
+    /// sessions must expire. The cluster is not held, because the reference model has no such state.
+    /// </summary>
+    public void RestoreAsNewCluster()
+    {
+        Restart();
+        Engine.ContinueAs(new Guid(4, 5, 6, new byte[8]), Genesis.EpochUnixMs, isHeld: false);
+        Restart();
+        State.LastSeq = RestoredLastSeq;
+        foreach (var session in State.Sessions.Values)
+        {
+            session.IsExpiring = true;
+        }
     }
 
     /// <summary>Compares every run, lease and counter with what the engine shows.</summary>

@@ -8,20 +8,29 @@ namespace Sched.Tests.Engine;
 /// commands; <c>&gt; 5000/0</c> is one of a leader that knows of no set-back. <c>&gt; look</c> <c>&gt; schedule
 /// nightly</c> and <c>&gt; audit</c> only show the state. The judge checks every entry.
 /// </summary>
+/// <remarks>
+/// <c>&gt; batch news</c>, <c>&gt; bulk night</c> and <c>&gt; owed</c> also show state. <c>&gt; compact</c> drops the
+/// records that a store would compact, and <c>&gt; restore</c> continues as a cluster that was restored from a backup.
+/// <c>## name</c> starts a section with a new cluster, in which session 1 is a worker for queue <c>q</c>.
+/// </remarks>
 internal sealed class Scenario : IDisposable
 {
-    private readonly JudgedEngine _engine = new();
+    private JudgedEngine _engine = new();
 
     public string Replay(string script)
     {
         var transcript = new StringBuilder();
         foreach (var line in script.Split('\n').Where(line => line.Length > 0 && line[0] is '>' or '#'))
         {
-            if (line.Length > 0)
+            if (line.StartsWith("## ", StringComparison.Ordinal))
             {
-                transcript.Append(line[0] == '#' && transcript.Length > 0 ? "\n" : "").Append(line).Append('\n');
-                transcript.Append(line[0] == '>' ? Answer(line[1..].Trim()) : "");
+                _engine.Dispose();
+                _engine = new JudgedEngine();
+                Apply("0 genesis; open w q");
             }
+
+            transcript.Append(line[0] == '#' && transcript.Length > 0 ? "\n" : "").Append(line).Append('\n');
+            transcript.Append(line[0] == '>' ? Answer(line[1..].Trim()) : "");
         }
 
         return transcript.ToString();
@@ -29,28 +38,29 @@ internal sealed class Scenario : IDisposable
 
     public void Dispose() => _engine.Dispose();
 
-    private string Answer(string line)
+    private string Answer(string line) => line.Split(' ') switch
     {
-        if (line.StartsWith("look", StringComparison.Ordinal))
-        {
-            return ScenarioAnswers.OfLook(_engine);
-        }
+        ["look"] => ScenarioAnswers.OfLook(_engine),
+        ["schedule", var name] => ScenarioAnswers.OfSchedule(_engine, name),
+        ["changes", var name] => ScenarioAnswers.OfChanges(_engine, name),
+        ["audit"] => ScenarioAnswers.OfAudit(_engine.Engine),
+        ["batch", var name] => ScenarioAnswers.OfBatch(_engine.Engine, name),
+        ["bulk", var id] => ScenarioAnswers.OfBulkOperation(_engine.Engine, id),
+        ["owed"] => ScenarioAnswers.OfOwed(_engine.Engine),
+        ["compact"] => CheckViewsAfter(_engine.Compact),
+        ["restore"] => CheckViewsAfter(_engine.RestoreAsNewCluster),
+        _ => Apply(line),
+    };
 
-        if (line.StartsWith("schedule ", StringComparison.Ordinal))
-        {
-            return ScenarioAnswers.OfSchedule(_engine, line[9..]);
-        }
+    private string CheckViewsAfter(Action change)
+    {
+        change();
+        _engine.CheckViews();
+        return "";
+    }
 
-        if (line.StartsWith("changes ", StringComparison.Ordinal))
-        {
-            return ScenarioAnswers.OfChanges(_engine, line[8..]);
-        }
-
-        if (line == "audit")
-        {
-            return ScenarioAnswers.OfAudit(_engine.Engine);
-        }
-
+    private string Apply(string line)
+    {
         var clock = line[..line.IndexOf(' ', StringComparison.Ordinal)];
         var texts = line[clock.Length..].Split(';');
         var commands = Array.ConvertAll(texts, text => ScenarioLanguage.Parse(text, _engine));

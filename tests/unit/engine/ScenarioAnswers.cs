@@ -19,7 +19,7 @@ internal static class ScenarioAnswers
             $"tell session {notice.Session}: run {notice.Seq} with token {notice.Token} is {Word(notice.Kind)}"));
         Write(text, effects.Closed.Select(session => $"session {session} is closed"));
         Write(text, effects.Recalled.Select(queue => $"leases of queue {queue} are wanted back"));
-        Write(text, effects.FollowUps.Select(owed => $"owed: {Word(owed.Kind)} of run {owed.Seq}, end {owed.Number}"));
+        Write(text, effects.FollowUps.Select(Line));
         return text.ToString();
     }
 
@@ -84,6 +84,29 @@ internal static class ScenarioAnswers
             + $"{Settings(", was", row.Before)}{Settings(", now", row.After)}"));
         return text.ToString();
     }
+
+    /// <summary>The output of <c>batch</c>: its stage, and its jobs by outcome.</summary>
+    public static string OfBatch(JobEngine engine, string name) => engine.FindBatch(1, name) is not { } batch
+        ? "  none\n"
+        : $"  {Word(batch.Stage)}{(batch.HasFailed ? ", failed" : "")}: {batch.Members} jobs" + string.Concat(
+            batch.Ended.Select(static (count, state) => count == 0 ? "" : $", {count} {Word((RunState)state)}")) + "\n";
+
+    /// <summary>The output of <c>bulk</c>: the state of a bulk operation, and its changed and rejected jobs.</summary>
+    public static string OfBulkOperation(JobEngine engine, string id) =>
+        engine.BulkChanges.SingleOrDefault(bulk => bulk.Command.Id == id) is not { } found
+            ? "  none\n"
+            : $"  {Word(found.State)}: {found.Changed} changed"
+                + $"{string.Concat(found.Refusals.Select(static each => $", {each.Count} {Word(each.Code)}"))}\n";
+
+    /// <summary>The output of <c>owed</c>: the follow-ups that a leader must submit.</summary>
+    public static string OfOwed(JobEngine engine)
+    {
+        var text = new StringBuilder();
+        Write(text, engine.ListFollowUps(100).Select(Line));
+        return text.Length == 0 ? "  none\n" : text.ToString();
+    }
+
+    private static string Line(FollowUp owed) => $"owed: {Word(owed.Kind)} of run {owed.Seq}, end {owed.Number}";
 
     private static string Settings(string word, AuditSetting[] settings) => settings.Length == 0
         ? ""

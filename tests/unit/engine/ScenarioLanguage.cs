@@ -10,6 +10,10 @@ internal static class ScenarioLanguage
 {
     private const string Namespace = "default";
 
+    // The ID of the first job of a block.
+    private const ulong BlockIdHigh = 0x0197f1b2_3c4d_75b1;
+    private const ulong BlockIdLow = 0x8a6b_7c8d_9e00_0000;
+
     /// <param name="engine">Gives the present state, which is needed to compute a schedule's next times.</param>
     public static Command Parse(string text, JudgedEngine engine)
     {
@@ -56,6 +60,7 @@ internal static class ScenarioLanguage
             "resume-schedule" => Change(names[0], ScheduleChange.Resume),
             "delete-schedule" => Change(names[0], ScheduleChange.Delete),
             "submit" => Submit(names[0], settings),
+            "block" => Block(names[0], settings),
             "cancel" => new CancelJobs(Namespace, Jobs(names[0]), names.Contains("force")),
             "step" => new StepTime(settings.Number("to", 0)),
             "set-back" => new SetTimeBack(
@@ -143,7 +148,7 @@ internal static class ScenarioLanguage
         var id = settings.Text("id");
         var spec = new NewJob
         {
-            Id = id is null ? default(ReadOnlyMemory<byte>) : Encoding.UTF8.GetBytes(id),
+            Id = id is null ? default(ReadOnlyMemory<byte>) : Id(id),
             DueMs = settings.Number("due", settings.Number("delay", 0)),
             DueIsDelay = settings.Text("delay") is not null || settings.Text("schedule") is not null,
             Schedule = Utf8(settings.Text("schedule") ?? ""),
@@ -166,6 +171,23 @@ internal static class ScenarioLanguage
         return new SubmitJobs(settings.Text("namespace") ?? Namespace, [queue], [.. jobs]);
     }
 
+    // The jobs of a submit with the same settings. All blocks have the same IDs.
+    private static SubmitBlock Block(string queue, Settings settings)
+    {
+        var jobs = Submit(queue, settings).Jobs;
+        return new SubmitBlock(Namespace, queue, new JobBlock
+        {
+            IdHigh = BlockIdHigh,
+            IdLow = BlockIdLow,
+            DueMs = jobs[0].DueMs,
+            DueIsDelay = jobs[0].DueIsDelay,
+            Spec = jobs[0].Spec,
+            Hashes = jobs.SelectMany(static job => BitConverter.GetBytes(job.ContentHash)).ToArray(),
+            Lengths = new byte[jobs.Length * JobBlock.LengthBytes],
+            Bodies = default,
+        });
+    }
+
     private static PutSchedules Schedule(string name, Settings settings)
     {
         var queue = settings.Text("queue")!;
@@ -176,7 +198,7 @@ internal static class ScenarioLanguage
             BackfillAfterMs = settings.Text("backfill") is { } afterMs ? Settings.Parse(afterMs) : null,
             Job = new NewJob
             {
-                Spec = new JobSpec { Priority = Limits.PriorityDefault, Policy = settings.Policy() },
+                Spec = Submit(queue, settings).Jobs[0].Spec,
             },
             Rules = new ScheduleRules
             {
@@ -257,7 +279,12 @@ internal static class ScenarioLanguage
         };
     }
 
-    private static JobRef[] Jobs(string id) => [new JobRef(Utf8(id))];
+    private static JobRef[] Jobs(string id) => [new JobRef(Id(id))];
+
+    // "block/2" stands for the ID of the job at position 2 of the block.
+    private static byte[] Id(string text) => text.Split('/') is ["block", var position]
+        ? JobIds.TextOf(BlockIdHigh, BlockIdLow + (ulong)Settings.Parse(position))
+        : Utf8(text);
 
     // "3@7" is run 3 with token 7.
     private static RunRef Run(string text)

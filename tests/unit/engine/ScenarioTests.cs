@@ -13,7 +13,8 @@ public sealed class ScenarioTests
     private static readonly string Folder = Repository.Absolute("tests/unit/engine/scenarios");
 
     public static TheoryData<string> Files =>
-        [.. Directory.EnumerateFiles(Folder, "*.txt").Select(path => Path.GetFileName(path)).Order()];
+        [.. Directory.EnumerateFiles(Folder, "*.txt", SearchOption.AllDirectories)
+            .Select(path => Path.GetRelativePath(Folder, path)).Order()];
 
     [Theory]
     [MemberData(nameof(Files))]
