@@ -44,6 +44,13 @@ internal sealed class RandomList(int seed, Action<JudgedEngine>? observe = null)
         }
     }
 
+    /// <summary>Runs only the generated entries of a list, without the entries that then drain the engine.</summary>
+    public static void RunWithoutDrain(int seed, Action<JudgedEngine> observe)
+    {
+        using var list = new RandomList(seed, observe);
+        list.Generate();
+    }
+
     public void Dispose() => _engine.Dispose();
 
     private void Generate()
