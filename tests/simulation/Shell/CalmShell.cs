@@ -134,8 +134,7 @@ internal sealed class CalmShell : IDisposable
     public async Task<long[]> SubmitAsync(string space, string queue, int jobs, int delayMs = 0, string type = "")
     {
         var specs = new NewJob[jobs];
-        var body = new ArrayBufferWriter<byte>();
-        new JobBody(type, "", [], [], default).Write(body);
+        var body = BodyOf(type);
         for (var i = 0; i < jobs; i++)
         {
             var id = Encoding.UTF8.GetBytes((++_submitted).ToString(CultureInfo.InvariantCulture));
@@ -144,7 +143,7 @@ internal sealed class CalmShell : IDisposable
                 Id = id,
                 DueMs = delayMs,
                 DueIsDelay = true,
-                Spec = new JobSpec { Priority = 3, Body = type.Length == 0 ? default : body.WrittenMemory },
+                Spec = new JobSpec { Priority = 3, Body = body },
             };
         }
 
@@ -164,7 +163,7 @@ internal sealed class CalmShell : IDisposable
             specs[i] = new ScheduleSpec
             {
                 Name = name,
-                Job = new NewJob { ContentHash = (ulong)_submitted },
+                Job = new NewJob { ContentHash = (ulong)_submitted, Spec = new JobSpec { Body = BodyOf("") } },
                 Rules = new ScheduleRules { Overlap = overlap },
             };
         }
@@ -202,6 +201,13 @@ internal sealed class CalmShell : IDisposable
         Run(() => Shell.DisposeAsync().AsTask());
         _host.Dispose();
         Assert.Empty(Failures);
+    }
+
+    private static ReadOnlyMemory<byte> BodyOf(string type)
+    {
+        var body = new ArrayBufferWriter<byte>();
+        new JobBody(type, "", [], [], default).Write(body);
+        return body.WrittenMemory;
     }
 
     private Exception? TakeFault()
