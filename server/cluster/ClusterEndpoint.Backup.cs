@@ -5,6 +5,7 @@ using Sched.Engine;
 using Sched.Raft;
 using Sched.Server.Membership;
 using Sched.Server.Peers;
+using Sched.Server.Platform;
 using Sched.V1;
 using Sched.Wire.Api;
 using Sched.Wire.Format;
@@ -124,7 +125,7 @@ internal sealed partial class ClusterEndpoint
         return new BackupHeader
         {
             Format = FormatVersion.Current,
-            Version = NodeReportBuilder.Version,
+            Version = BuildInfo.Version,
             Cluster = node.Settings.Cluster,
             ClusterId = id.ToString(),
             Clock = Times.ToTimestamp(epoch, clock),

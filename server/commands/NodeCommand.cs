@@ -1,6 +1,5 @@
 using System.Collections;
 using System.CommandLine;
-using Sched.Server.Membership;
 using Sched.Server.Platform;
 using Sched.Server.Settings;
 
@@ -59,7 +58,7 @@ internal static class NodeCommand
     {
         if (Arguments.ValueOf(parsed, Version) is "true")
         {
-            await terminal.Output.WriteLineAsync(NodeReportBuilder.Version);
+            await terminal.Output.WriteLineAsync(BuildInfo.Version);
             return 0;
         }
 

@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
-using System.Reflection;
 using Google.Protobuf;
 using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Raft;
 using Sched.Server.Peers;
+using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
 using Sched.Server.Tls;
@@ -17,13 +17,6 @@ namespace Sched.Server.Membership;
 internal sealed class NodeReportBuilder(
     LocalNode self, Replica node, NodeStatus status, PeerTable peers, IClusterView raft)
 {
-    private const int CommitDigits = 10;
-
-    /// <summary>The server version followed by the start of the commit hash, such as <c>0.1.0+27b8be95af</c>.</summary>
-    public static string Version { get; } = Shorten(
-        typeof(NodeReportBuilder)
-            .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion);
-
     /// <summary>Null if the node has no key files.</summary>
     public KeyMonitor? Keys { get; init; }
 
@@ -35,12 +28,6 @@ internal sealed class NodeReportBuilder(
         var bytes = new byte[sizeof(ulong)];
         BinaryPrimitives.WriteUInt64BigEndian(bytes, digest);
         return bytes;
-    }
-
-    private static string Shorten(string version)
-    {
-        var commit = version.IndexOf('+', StringComparison.Ordinal);
-        return commit < 0 ? version : version[..Math.Min(version.Length, commit + 1 + CommitDigits)];
     }
 
     public NodeReport Make()
@@ -76,7 +63,7 @@ internal sealed class NodeReportBuilder(
             FeatureLevel = level,
             NewestFeatureLevel = FeatureLevels.Newest,
             IsLeader = node.IsLeading,
-            Version = Version,
+            Version = BuildInfo.Version,
             LostLeases = status.LostLeases,
             ClusterId = peers.ClusterId()?.ToString() ?? "",
             Forming = peers.ClusterId() is null && node.Settings.Bootstrap,

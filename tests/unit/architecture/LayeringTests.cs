@@ -88,6 +88,8 @@ public sealed class LayeringTests
         ["MySqlConnector"] = [],
         ["NodaTime"] = ["clients/dotnet/testing", "engine/calendar"],
         ["Npgsql"] = [],
+        ["OpenTelemetry"] = ["server"],
+        ["OpenTelemetry.Exporter.OpenTelemetryProtocol"] = ["server"],
         ["Quartz"] = [],
         ["SourceGear.sqlite3"] = [],
         ["Spectre.Console"] = ["cli", "jepsen-style"],

@@ -13,8 +13,8 @@ public sealed class ModuleLayeringTests
 
     private static readonly string[] FromTheGroundUp =
     [
-        "requests", "platform", "health", "settings", "tls", "storage", "peers", "output", "membership", "monitors",
-        "auth", "jobs", "queues", "schedules", "workers", "alerts", "cluster", "http", "commands",
+        "requests", "platform", "health", "settings", "telemetry", "tls", "storage", "peers", "output", "membership",
+        "monitors", "auth", "jobs", "queues", "schedules", "workers", "alerts", "cluster", "http", "commands",
     ];
 
     private static readonly SourceFile[] Files =

@@ -1,0 +1,44 @@
+using OpenTelemetry.Resources;
+using Sched.Server.Platform;
+using Sched.Server.Settings;
+
+namespace Sched.Server.Telemetry;
+
+/// <summary>
+/// Decides from the standard <c>OTEL_*</c> environment variables which signals the node exports by OTLP. The
+/// OpenTelemetry SDK reads all other variables itself, such as the protocol, headers and sampler.
+/// </summary>
+internal static class OtlpSettings
+{
+    /// <summary>
+    /// Whether to export a signal. Export is off unless an endpoint is set, or <c>OTEL_{signal}_EXPORTER</c> is
+    /// <c>otlp</c>.
+    /// </summary>
+    /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
+    public static bool IsEnabled(string signal) => IsEnabled(signal, Environment.GetEnvironmentVariable);
+
+    /// <inheritdoc cref="IsEnabled(string)"/>
+    /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
+    /// <param name="variable">Returns the value of an environment variable, or null.</param>
+    public static bool IsEnabled(string signal, Func<string, string?> variable)
+    {
+        if (string.Equals(variable("OTEL_SDK_DISABLED"), "true", StringComparison.OrdinalIgnoreCase))
+        {
+            return false;
+        }
+
+        return variable($"OTEL_{signal}_EXPORTER") is { Length: > 0 } exporters
+            ? exporters.Split(',', StringSplitOptions.TrimEntries).Contains("otlp", StringComparer.OrdinalIgnoreCase)
+            : !string.IsNullOrEmpty(variable("OTEL_EXPORTER_OTLP_ENDPOINT"))
+                || !string.IsNullOrEmpty(variable($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"));
+    }
+
+    /// <summary>
+    /// Identifies the node in exported telemetry. <c>OTEL_SERVICE_NAME</c> and <c>OTEL_RESOURCE_ATTRIBUTES</c> override
+    /// these attributes.
+    /// </summary>
+    public static ResourceBuilder Resource(NodeSettings settings) => ResourceBuilder.CreateEmpty()
+        .AddService("schedd", settings.Cluster, BuildInfo.Version, serviceInstanceId: settings.Name)
+        .AddTelemetrySdk()
+        .AddEnvironmentVariableDetector();
+}
