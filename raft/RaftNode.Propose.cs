@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using DotNext.Net.Cluster.Consensus.Raft;
 using Sched.Engine.Applier;
 using NotLeader = Sched.Engine.Applier.NotLeaderException;
@@ -31,7 +32,9 @@ public sealed partial class RaftNode
             // Set the term explicitly. The library would use the highest term that it has seen, which may not be the
             // term in which this node is leader.
             var stamped = new BinaryLogEntry { Content = entry, Term = term, Context = proposal };
+            var startedAt = Stopwatch.GetTimestamp();
             await Cluster.ReplicateAsync(stamped, _stopping.Token).ConfigureAwait(false);
+            RaftMetrics.Commit.RecordSince(startedAt);
         }
         catch (StaleTermException)
         {

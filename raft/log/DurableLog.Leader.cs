@@ -1,3 +1,4 @@
+using System.Net;
 using DotNext.IO;
 using DotNext.IO.Log;
 using DotNext.Net.Cluster;
@@ -44,6 +45,9 @@ internal abstract partial class DurableLog
 
     /// <summary>The send time of the last heartbeat that a quorum acknowledged.</summary>
     public long QuorumContactAt => _progress.LastQuorumContact(Members());
+
+    /// <inheritdoc cref="MemberProgress.StoredBy"/>
+    public long StoredBy(EndPoint member) => _progress.StoredBy(member);
 
     /// <summary>Resets each peer's match index. Call this after a membership change.</summary>
     public void ForgetMatches()

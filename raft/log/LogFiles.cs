@@ -1,3 +1,5 @@
+using System.Diagnostics;
+
 namespace Sched.Raft;
 
 /// <summary>
@@ -121,7 +123,9 @@ internal sealed class LogFiles : IDisposable
 
             try
             {
+                var startedAt = Stopwatch.GetTimestamp();
                 WriteRecords();
+                RaftMetrics.Fsync.RecordSince(startedAt);
             }
             catch (Exception e)
             {

@@ -52,6 +52,15 @@ internal sealed class MemberProgress
         }
     }
 
+    /// <summary>The highest index that a member has persisted; 0 if it has not responded in this term.</summary>
+    public long StoredBy(EndPoint member)
+    {
+        lock (_lock)
+        {
+            return _responses.GetValueOrDefault(member).StoredIndex;
+        }
+    }
+
     /// <summary>The highest index that a majority of the members has persisted; 0 if there is none.</summary>
     public long StoredByMajority(IReadOnlyCollection<EndPoint> members) =>
         Math.Max(OfMajority(members, static response => response.StoredIndex), 0);

@@ -6,6 +6,7 @@ using Sched.Raft;
 using Sched.Server.Membership;
 using Sched.Server.Peers;
 using Sched.Server.Platform;
+using Sched.Server.Storage;
 using Sched.V1;
 using Sched.Wire.Api;
 using Sched.Wire.Format;
@@ -42,6 +43,7 @@ internal sealed partial class ClusterEndpoint
         }
 
         await SendAsync(hash.GetCurrentHash());
+        MarkBackup();
 
         async Task SendAsync(ReadOnlyMemory<byte> bytes)
         {
@@ -52,6 +54,18 @@ internal sealed partial class ClusterEndpoint
             using var end = limit.Token.Register(() => Streams.Abort(context));
             await responseStream.WriteAsync(
                 new BackupChunk { Data = UnsafeByteOperations.UnsafeWrap(bytes) }, context.CancellationToken);
+        }
+    }
+
+    private void MarkBackup()
+    {
+        try
+        {
+            File.WriteAllBytes(Path.Combine(node.Settings.DataDirectory, DataDirectory.BackupMarkerName), []);
+        }
+        catch (IOException)
+        {
+            // The backup is complete even if the disk is full. Only its age in the metrics is too high.
         }
     }
 

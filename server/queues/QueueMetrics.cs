@@ -2,14 +2,16 @@ using System.Globalization;
 using Sched.Engine;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
+using Sched.Server.Telemetry;
 
 namespace Sched.Server.Queues;
 
 /// <summary>The stats of the busiest queues.</summary>
 /// <remarks>
-/// These metrics cover the <see cref="ClusterMetrics.NamesMax"/> busiest queues, with the labels <c>namespace</c> and
-/// <c>queue</c>. <c>sched_jobs</c> adds <c>state</c>: <c>scheduled</c>, <c>ready</c> or <c>leased</c>. Counters and
-/// histograms add <c>term</c>, so each Raft term starts a new series. <c>sched_queues_omitted</c> has no labels.
+/// These metrics cover the <see cref="ClusterMetrics.NamesMax"/> busiest queues, with the labels <c>sched_namespace</c>
+/// and <c>queue</c>. <c>sched_jobs</c> adds <c>state</c>: <c>scheduled</c>, <c>ready</c> or <c>leased</c>. Counters and
+/// histograms are replicated totals, which the next leader continues: merge the nodes with <c>max</c> before taking a
+/// rate. <c>sched_queues_omitted</c> has no labels.
 /// </remarks>
 internal sealed class QueueMetrics
 {
@@ -29,7 +31,6 @@ internal sealed class QueueMetrics
 
     private readonly List<Row> _rows = [];
     private int _leftOut;
-    private long _term;
     private long _nowMs;
 
     private QueueMetrics()
@@ -51,7 +52,6 @@ internal sealed class QueueMetrics
         var metrics = new QueueMetrics
         {
             _leftOut = Math.Max(0, all.Count - ClusterMetrics.NamesMax),
-            _term = node.Runtime.Term,
             _nowMs = node.Runtime.NowMs,
         };
         var prefetched = PrefetchedJobs.CountByQueue(node);
@@ -70,12 +70,13 @@ internal sealed class QueueMetrics
         return metrics;
     }
 
-    public async Task WriteAsync(MetricsText text)
+    public async Task WriteAsync(IMetricWriter writer)
     {
-        text.Add("sched_queues_omitted", "gauge", "Queues omitted from the metrics; only the busiest are exported.",
+        writer.Add(
+            "sched_queues_omitted", "gauge", "Queues omitted from the metrics; only the busiest are exported.",
             _leftOut);
-        WriteJobs(text);
-        await text.FlushAsync();
+        WriteJobs(writer);
+        await writer.FlushAsync();
         Count(
             "sched_attempts_started_total", "Attempts started, including retries.",
             static counts => counts.Started);
@@ -86,59 +87,55 @@ internal sealed class QueueMetrics
         Count(
             "sched_jobs_dead_total", "Jobs that failed and will not be retried.", static counts => counts.Dead);
         Count("sched_jobs_expired_total", "Jobs that missed their start deadline.", static counts => counts.Expired);
-        await text.FlushAsync();
-        text.Begin("sched_start_delay_seconds", "histogram", "Delay between a job's due time and its start.");
-        _rows.ForEach(row => WriteTimes(text, row.Labels, row.Total.StartDelays, MsPerSecond));
-        await text.FlushAsync();
-        text.Begin("sched_run_duration_seconds", "histogram", "Run duration of successful attempts.");
-        _rows.ForEach(row => WriteTimes(text, row.Labels, row.Total.RunTimesUs, UsPerSecond));
-        await text.FlushAsync();
+        await writer.FlushAsync();
+        writer.Begin("sched_start_delay_seconds", "histogram", "Delay between a job's due time and its start.");
+        _rows.ForEach(row => WriteTimes(writer, row.Labels, row.Total.StartDelays, MsPerSecond));
+        await writer.FlushAsync();
+        writer.Begin("sched_run_duration_seconds", "histogram", "Run duration of successful attempts.");
+        _rows.ForEach(row => WriteTimes(writer, row.Labels, row.Total.RunTimesUs, UsPerSecond));
+        await writer.FlushAsync();
 
         void Count(string name, string help, Func<WorkCounts, long> countOf)
         {
-            text.Begin(name, "counter", help);
-            _rows.ForEach(row => text.Add(CounterLabels(row.Labels), countOf(row.Total.Counts)));
+            writer.Begin(name, "counter", help);
+            _rows.ForEach(row => writer.Add(row.Labels, countOf(row.Total.Counts)));
         }
     }
 
-    private void WriteJobs(MetricsText text)
+    private void WriteJobs(IMetricWriter writer)
     {
-        text.Begin("sched_jobs", "gauge", "Unfinished jobs, by state.");
+        writer.Begin("sched_jobs", "gauge", "Unfinished jobs, by state.");
         foreach (var row in _rows)
         {
-            text.Add($"{row.Labels},state=\"scheduled\"", row.Scheduled);
-            text.Add($"{row.Labels},state=\"ready\"", row.Ready);
-            text.Add($"{row.Labels},state=\"leased\"", row.Leased);
+            writer.Add([.. row.Labels, new("state", "scheduled")], row.Scheduled);
+            writer.Add([.. row.Labels, new("state", "ready")], row.Ready);
+            writer.Add([.. row.Labels, new("state", "leased")], row.Leased);
         }
 
-        text.Begin("sched_jobs_prefetched", "gauge", "Leased jobs waiting in a worker for a free slot.");
-        _rows.ForEach(row => text.Add(row.Labels, Math.Min(row.Leased, row.Prefetched)));
-        text.Begin(
+        writer.Begin("sched_jobs_prefetched", "gauge", "Leased jobs waiting in a worker for a free slot.");
+        _rows.ForEach(row => writer.Add(row.Labels, Math.Min(row.Leased, row.Prefetched)));
+        writer.Begin(
             "sched_oldest_ready_age_seconds", "gauge", "How long the oldest ready job has waited; 0 if there is none.");
-        _rows.ForEach(row => text.Add(
+        _rows.ForEach(row => writer.Add(
             row.Labels, row.OldestReadyMs == 0 ? 0 : Math.Max(0, _nowMs - row.OldestReadyMs) / MsPerSecond));
     }
 
-    private void WriteTimes(MetricsText text, string labels, Histogram times, double unitsPerSecond)
+    private static void WriteTimes(
+        IMetricWriter writer, KeyValuePair<string, object?>[] labels, Histogram times, double unitsPerSecond)
     {
-        var all = CounterLabels(labels);
         long count = 0;
         for (var i = 0; i < Bounds.Length; i++)
         {
             count += times.Counts[i];
-            text.Add($"{all},le=\"{Bounds[i]}\"", count, "_bucket");
+            writer.Add([.. labels, new("le", Bounds[i])], count, "_bucket");
         }
 
-        text.Add(all, times.Sum / unitsPerSecond, "_sum");
-        text.Add(all, count, "_count");
+        writer.Add(labels, times.Sum / unitsPerSecond, "_sum");
+        writer.Add(labels, count, "_count");
     }
 
-    // Adds the Raft term as a label, so that each leadership starts a new time series. Otherwise a node that regains
-    // leadership would report other leaders' work as an increase, and a sum over all nodes would count it twice.
-    private string CounterLabels(string labels) => $"{labels},term=\"{_term}\"";
-
     /// <summary>A snapshot of a queue.</summary>
-    private sealed record Row(string Labels, long Scheduled, long Ready, long Leased)
+    private sealed record Row(KeyValuePair<string, object?>[] Labels, long Scheduled, long Ready, long Leased)
     {
         public required Engine.JobStats Total { get; init; }
 
@@ -150,8 +147,8 @@ internal sealed class QueueMetrics
         {
             var queue = engine.Queues.Get(number);
             return new Row(
-                $"{MetricsText.Label("namespace", space)},{MetricsText.Label("queue", queue.Name)}", queue.Scheduled,
-                queue.Ready, queue.Leased)
+                [new(ClusterMetrics.NamespaceLabel, space), new("queue", queue.Name)], queue.Scheduled, queue.Ready,
+                queue.Leased)
             {
                 Total = engine.Queues.StatsOf(PeriodOwner.Queue, number).Total,
                 OldestReadyMs = engine.Queues.OldestReadyMs(number),

@@ -1,12 +1,13 @@
 using Sched.Engine;
 using Sched.Server.Membership;
+using Sched.Server.Telemetry;
 
 namespace Sched.Server.Queues;
 
 /// <summary>Metrics for late schedules and for each schedule's last success.</summary>
 /// <remarks>
 /// These metrics cover <see cref="ClusterMetrics.NamesMax"/> schedules, late schedules first, with the labels
-/// <c>namespace</c> and <c>schedule</c>. A schedule that has never succeeded has no timestamp.
+/// <c>sched_namespace</c> and <c>schedule</c>. A schedule that has never succeeded has no timestamp.
 /// <c>sched_schedules_omitted</c> has no labels.
 /// </remarks>
 internal sealed class ScheduleMetrics
@@ -16,7 +17,7 @@ internal sealed class ScheduleMetrics
 
     private const double MsPerSecond = 1_000;
 
-    private readonly List<(string Labels, LastSuccess Success)> _rows = [];
+    private readonly List<(KeyValuePair<string, object?>[] Labels, LastSuccess Success)> _rows = [];
     private int _leftOut;
     private long _epochUnixMs;
 
@@ -49,28 +50,28 @@ internal sealed class ScheduleMetrics
         {
             if (found.TryGetValue(schedule.Revision, out var name))
             {
-                var space = MetricsText.Label("namespace", spaces[schedule.Namespace]);
-                metrics._rows.Add(($"{space},{MetricsText.Label("schedule", name)}", schedule));
+                var space = spaces[schedule.Namespace];
+                metrics._rows.Add(([new(ClusterMetrics.NamespaceLabel, space), new("schedule", name)], schedule));
             }
         }
 
         return metrics;
     }
 
-    public async Task WriteAsync(MetricsText text)
+    public async Task WriteAsync(IMetricWriter writer)
     {
-        text.Add(
+        writer.Add(
             "sched_schedules_omitted", "gauge", "Schedules omitted from the metrics because there are too many.",
             _leftOut);
-        text.Begin("sched_schedule_late", "gauge", "1 if no run of the schedule has succeeded in time.");
-        _rows.ForEach(row => text.Add(row.Labels, row.Success.IsLate ? 1 : 0));
-        text.Begin(
+        writer.Begin("sched_schedule_late", "gauge", "1 if no run of the schedule has succeeded in time.");
+        _rows.ForEach(row => writer.Add(row.Labels, row.Success.IsLate ? 1 : 0));
+        writer.Begin(
             "sched_schedule_last_success_timestamp_seconds", "gauge", "When a run of the schedule last succeeded.");
         foreach (var (labels, success) in _rows.Where(static row => row.Success.AtMs > 0))
         {
-            text.Add(labels, (_epochUnixMs + success.AtMs) / MsPerSecond);
+            writer.Add(labels, (_epochUnixMs + success.AtMs) / MsPerSecond);
         }
 
-        await text.FlushAsync();
+        await writer.FlushAsync();
     }
 }

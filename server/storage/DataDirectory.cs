@@ -10,6 +10,10 @@ namespace Sched.Server.Storage;
 internal sealed class DataDirectory : IDisposable
 {
     public const string MarkName = "node.json";
+
+    /// <summary>An empty file that is written after this node has sent a complete backup.</summary>
+    public const string BackupMarkerName = "last-backup";
+
     private const string LockName = "lock";
     private const int WouldBlock = 11;
     private const string Unfinished = "The restore of a backup into this directory was interrupted. Retry with "

@@ -1,10 +1,11 @@
+using Sched.Raft;
 using Sched.Store.Disk;
 
 namespace Sched.Server.Storage;
 
 /// <summary>
 /// Writes and syncs one small block per second, on a dedicated thread, to check that the disk is responsive. The same
-/// thread measures free space and log size, so that no other monitor blocks on a hung disk.
+/// thread measures free space, the log and file times, so that no other monitor blocks on a hung disk.
 /// </summary>
 internal sealed class DiskProbe : IDisposable
 {
@@ -15,17 +16,17 @@ internal sealed class DiskProbe : IDisposable
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     private readonly string _directory;
-    private readonly Func<long> _measureLog;
+    private readonly RaftNode _raft;
     private readonly DiskState _state;
     private readonly ManualResetEventSlim _stopped = new();
     private readonly Thread _thread;
 
     /// <param name="directory">The data directory.</param>
-    /// <param name="measureLog">Returns the size of the log files. Accesses the file system.</param>
+    /// <param name="raft">Measures the log and the checkpoints.</param>
     /// <param name="state">Receives the results.</param>
-    public DiskProbe(string directory, Func<long> measureLog, DiskState state)
+    public DiskProbe(string directory, RaftNode raft, DiskState state)
     {
-        (_directory, _measureLog, _state) = (directory, measureLog, state);
+        (_directory, _raft, _state) = (directory, raft, state);
         state.FreeBytes = FindFreeBytes();
         _thread = new Thread(Run) { IsBackground = true, Name = "disk pulse" };
         _thread.Start();
@@ -51,11 +52,13 @@ internal sealed class DiskProbe : IDisposable
                 _state.FreeBytes = FindFreeBytes();
                 if (look % LooksPerMeasure == 0 || _state.LogBytes == 0)
                 {
-                    _state.LogBytes = _measureLog();
+                    _state.LogBytes = _raft.MeasureLogBytes();
                 }
 
                 if (isWriteDue)
                 {
+                    _state.CheckpointAt = WriteTimeOf(_raft.CheckpointMarkerPath);
+                    _state.BackupAt = WriteTimeOf(Path.Combine(_directory, DataDirectory.BackupMarkerName));
                     Write(Path.Combine(_directory, FileName));
                 }
             }
@@ -77,6 +80,9 @@ internal sealed class DiskProbe : IDisposable
         file.Write(stackalloc byte[BlockBytes]);
         CheckedFile.Fdatasync(file.SafeFileHandle, path);
     }
+
+    private static DateTimeOffset? WriteTimeOf(string path) =>
+        new FileInfo(path) is { Exists: true } file ? file.LastWriteTimeUtc : null;
 
     private long? FindFreeBytes()
     {

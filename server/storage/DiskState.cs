@@ -16,6 +16,8 @@ internal sealed class DiskState(TimeProvider time)
     private long _writtenAt = Never;
     private long _freeBytes = -1;
     private long _logBytes;
+    private volatile object? _checkpointAt;
+    private volatile object? _backupAt;
 
     /// <summary>True when the disk has not responded for over a second.</summary>
     public bool IsHung => Volatile.Read(ref _requests) == Volatile.Read(ref _hungRequest);
@@ -45,6 +47,20 @@ internal sealed class DiskState(TimeProvider time)
     {
         get => Volatile.Read(ref _logBytes);
         set => Volatile.Write(ref _logBytes, value);
+    }
+
+    /// <summary>When the latest checkpoint was completed; null if there is none.</summary>
+    public DateTimeOffset? CheckpointAt
+    {
+        get => (DateTimeOffset?)_checkpointAt;
+        set => _checkpointAt = value;
+    }
+
+    /// <summary>When this node last sent a complete backup; null if it never has.</summary>
+    public DateTimeOffset? BackupAt
+    {
+        get => (DateTimeOffset?)_backupAt;
+        set => _backupAt = value;
     }
 
     /// <summary>Call this before a request to the disk.</summary>

@@ -23,6 +23,9 @@ internal sealed partial class WorkerEndpoint(
     // The open worker streams and the tasks that serve them. Used only on the scheduler.
     private readonly Dictionary<WorkerConnection, Task> _connections = [];
 
+    /// <summary>The number of open worker streams. Any thread may read it.</summary>
+    public int ConnectionCount => _connections.Count;
+
     public override Task Work(
         IAsyncStreamReader<WorkerMessage> requests,
         IServerStreamWriter<Action<ProtobufOutput>> responses,

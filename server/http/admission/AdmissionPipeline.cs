@@ -11,7 +11,9 @@ internal static class AdmissionPipeline
     /// <see cref="InProcessInvoker"/> runs them for the HTTP API, the dashboard and the node's own calls.
     /// </summary>
     public static readonly IReadOnlyList<Type> Interceptors =
-        [typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(ForwardingInterceptor)];
+    [
+        typeof(SubmissionCounter), typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(ForwardingInterceptor),
+    ];
 
     /// <summary>Adds the middleware, and then one branch for each handler.</summary>
     public static void Use(
@@ -23,6 +25,7 @@ internal static class AdmissionPipeline
             context.Features.Set(RequestClassifier.Classify(context));
             return next(context);
         });
+        application.Use(RequestRecorder.RecordAsync);
         application.Use(AbortedStreams.WatchAsync);
         application.Use(ListenerFilter.CheckGrpcMethodAsync);
         application.Use(services.GetRequiredService<RequestMemoryGuard>().CheckAsync);
@@ -35,8 +38,8 @@ internal static class AdmissionPipeline
         Map(RequestKind.HttpApi, branch => branch.Run(transcoder.HandleAsync));
         Map(RequestKind.Ping, branch => branch.Run(transcoder.HandleAsync));
         Map(RequestKind.Health, branch => branch.UseRouting().UseEndpoints(mapHealth));
-        Map(RequestKind.Metrics, branch => branch.UseRouting().UseEndpoints(
-            routes => routes.Map("/metrics", services.GetRequiredService<NodeMetrics>().WriteAsync)));
+        Map(RequestKind.Metrics, branch => branch.UseRouting().UseEndpoints(routes => routes.Map(
+            "/metrics", context => services.GetRequiredService<MetricsEndpoint>().WriteAsync(context))));
         Map(RequestKind.Dashboard, DashboardHost.Use);
 
         void Map(RequestKind kind, Action<IApplicationBuilder> branch) =>

@@ -21,14 +21,19 @@ internal static class GrpcErrors
     {
         await next(context);
         var trailers = TrailersOf(context);
-        if (trailers.TryGetValue(StatusHeader, out var status)
+        if (StatusOf(context) is { } code
             && !trailers.ContainsKey(ErrorTrailer.Name)
-            && int.TryParse(status, CultureInfo.InvariantCulture, out var code)
-            && ErrorOf((StatusCode)code, trailers[MessageHeader].ToString(), context.Request.Path) is { } error)
+            && ErrorOf(code, trailers[MessageHeader].ToString(), context.Request.Path) is { } error)
         {
             Set(trailers, error.ToException());
         }
     }
+
+    /// <summary>The status of a finished call; null if the call was aborted without one.</summary>
+    public static StatusCode? StatusOf(HttpContext context) =>
+        int.TryParse(TrailersOf(context)[StatusHeader], CultureInfo.InvariantCulture, out var code)
+            ? (StatusCode)code
+            : null;
 
     /// <summary>Rejects a request before it is served, as a gRPC or an HTTP error.</summary>
     public static Task RejectAsync(HttpContext context, RpcException error)

@@ -70,6 +70,7 @@ internal static class HttpResponseWriter
 
     public static Task RejectAsync(HttpContext context, ItemError answer)
     {
+        context.Features.Set(answer);
         var status = StatusOf((StatusCode)answer.Code, answer.Reason);
         if (answer.Metadata.TryGetValue("allow", out var allowed))
         {
@@ -87,6 +88,16 @@ internal static class HttpResponseWriter
 
         return SendAsync(context, JsonWriter.Write(answer), status);
     }
+
+    /// <summary>The gRPC status that corresponds to the response.</summary>
+    public static StatusCode StatusOf(HttpContext context) => context.Features.Get<ItemError>() switch
+    {
+        { } error => (StatusCode)error.Code,
+
+        // Only the listener's filter rejects requests with plain text.
+        _ when context.Response.StatusCode >= StatusCodes.Status400BadRequest => StatusCode.PermissionDenied,
+        _ => StatusCode.OK,
+    };
 
     private static ItemError? OnlyErrorOf(IMessage answer) =>
         answer.Descriptor.FindFieldByName("results")?.Accessor.GetValue(answer) is IList { Count: 1 } results

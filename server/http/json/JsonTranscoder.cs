@@ -33,10 +33,7 @@ internal sealed class JsonTranscoder(InProcessInvoker calls, PingHandler pings, 
             ApiErrors.ThrowIf(context.Request.Headers["Sec-Fetch-Site"] == "cross-site"
                 ? AuthErrors.Foreign("it is a cross-origin request")
                 : null);
-
-            // Use the raw path, because the decoded path does not distinguish '%2F' from '/'.
-            var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
-            if (target == OpenApiPath)
+            if (RawPathOf(context) == OpenApiPath)
             {
                 context.Response.ContentType = "application/json";
                 await OpenApi.Value.SendAsync(context);
@@ -51,7 +48,8 @@ internal sealed class JsonTranscoder(InProcessInvoker calls, PingHandler pings, 
 
             // Reading a large body is expensive, so authenticate first.
             await authenticator.FindAsync(context);
-            (route, var path) = Find(context, target.Split('/'));
+            (route, var path) = Find(context);
+            context.Features.Set(route);
             var request = route.Read(path, context.Request.Query, await BodyAsync(context));
             TakeKeyAsId(context, request, route);
             if (route.Call.IsServerStreaming)
@@ -83,10 +81,28 @@ internal sealed class JsonTranscoder(InProcessInvoker calls, PingHandler pings, 
         }
     }
 
+    /// <summary>The path of the RPC that a request is for, even if it was rejected early; empty if unknown.</summary>
+    public static string MethodOf(HttpContext context)
+    {
+        try
+        {
+            return NameOf(context.Features.Get<HttpRoute>() ?? Find(context).Route);
+        }
+        catch (RpcException)
+        {
+            return "";
+        }
+    }
+
+    // The decoded path does not distinguish '%2F' from '/'.
+    private static string RawPathOf(HttpContext context) =>
+        context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+
     private static string NameOf(HttpRoute route) => $"/{route.Call.Service.FullName}/{route.Call.Name}";
 
-    private static (HttpRoute Route, Dictionary<string, string> Path) Find(HttpContext context, string[] parts)
+    private static (HttpRoute Route, Dictionary<string, string> Path) Find(HttpContext context)
     {
+        var parts = RawPathOf(context).Split('/');
         var (allowed, isKnown) = (new SortedSet<string>(StringComparer.Ordinal), false);
         foreach (var route in HttpRoute.All)
         {

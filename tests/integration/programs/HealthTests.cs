@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Sched.Sdk;
+using Sched.Tests.Integration.Metrics;
 using Sched.Tests.Nodes;
 using Xunit;
 
@@ -36,16 +37,12 @@ public sealed class HealthTests(OneNode node) : IClassFixture<OneNode>
                 TestContext.Current.CancellationToken);
         }
 
-        using var http = new HttpClient();
-        var text = await http.GetStringAsync(
-            new Uri($"http://{node.Http}/metrics"), TestContext.Current.CancellationToken);
+        var scrape = await Scrape.OfAsync(node.Http);
 
-        var queues = text.Split('\n').Where(static line => line.StartsWith(
-            "sched_oldest_ready_age_seconds{", StringComparison.Ordinal)).ToArray();
-        Assert.Equal(1_000, queues.Length);
-        Assert.Contains("\nsched_queues_omitted 3\n", text, StringComparison.Ordinal);
-        Assert.Contains(queues, static line => line.Contains("\"q-1002\"", StringComparison.Ordinal));
-        Assert.Contains(queues, static line => line.Contains("\"q-1003\"", StringComparison.Ordinal));
+        Assert.Equal(1_000, scrape.Values("sched_oldest_ready_age_seconds").Length);
+        Assert.Equal(3, scrape.Value("sched_queues_omitted"));
+        Assert.Single(scrape.Values("sched_oldest_ready_age_seconds", "q-1002"));
+        Assert.Single(scrape.Values("sched_oldest_ready_age_seconds", "q-1003"));
     }
 
     [Fact]

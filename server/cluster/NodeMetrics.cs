@@ -1,0 +1,67 @@
+using System.Diagnostics.Metrics;
+using Sched.Raft;
+using Sched.Server.Membership;
+using Sched.Server.Peers;
+using Sched.Server.Platform;
+using Sched.Server.Telemetry;
+using Sched.Server.Workers;
+
+namespace Sched.Server.Cluster;
+
+/// <summary>The state of this node. Observing it never blocks on the disk or on the engine.</summary>
+/// <remarks>
+/// Every node reports these metrics. Only the leader reports the replication lag, with the label <c>peer</c>. An age is
+/// absent until there is a checkpoint or a backup. Any node can serve a backup, so use the lowest age of all nodes.
+/// </remarks>
+internal sealed class NodeMetrics : IDisposable
+{
+    private readonly Meter _meter = new(MetricsPipeline.MeterName);
+
+    public NodeMetrics(
+        Replica node, NodeStatus status, PeerTable peers, RaftNode raft, LeaderRoute route, WorkerEndpoint workers)
+    {
+        ProcessMetrics.AddTo(_meter);
+        var build = new Measurement<long>(1, new("version", BuildInfo.Version), new("sched.node", node.Settings.Name));
+        _meter.CreateObservableGauge("sched.build.info", () => build, "", "1, with the version and the node's name.");
+        Gauge("sched.is_leader", "", "1 if this node is the leader.", () => node.IsLeading ? 1 : 0);
+        Gauge("sched.has_leader", "", "1 if this node knows the leader.", () => route.Leader is null ? 0 : 1);
+        AddRaft(peers, raft);
+        var disk = status.Disk;
+        Gauge("sched.raft.log.size", "By", "Size of the log's files.", () => disk.LogBytes);
+        Gauge("sched.disk.free", "By", "Free space on the disk of the data directory.", () => disk.FreeBytes);
+        Gauge("sched.checkpoint.age", "s", "Time since this node's last checkpoint.", () => Age(disk.CheckpointAt));
+        Gauge("sched.backup.age", "s", "Time since this node last sent a complete backup.", () => Age(disk.BackupAt));
+        Gauge("sched.worker.connections", "{connection}", "Open worker streams.", () => workers.ConnectionCount);
+        _meter.CreateObservableCounter(
+            "sched.lost_leases", () => status.LostLeases, "{lease}", "Acks rejected because the lease was lost.");
+
+        double? Age(DateTimeOffset? at) => (node.Time.GetUtcNow() - at)?.TotalSeconds;
+    }
+
+    public void Dispose() => _meter.Dispose();
+
+    private void AddRaft(PeerTable peers, RaftNode raft)
+    {
+        Gauge("sched.raft.term", "", "The highest term that this node has seen.", () => raft.Term);
+        Gauge("sched.raft.commit_index", "", "The index of the last committed entry.", () => raft.CommitIndex);
+        Gauge("sched.raft.applied_index", "", "The index of the last applied entry.", () => raft.AppliedIndex);
+        Gauge("sched.raft.log.entries", "{entry}", "Entries in the log.", () => raft.RetainedEntries);
+        Gauge("sched.raft.members", "{member}", "Members of the cluster.", () => peers.Members.Count);
+        Gauge(
+            "sched.raft.members.reachable", "{member}", "Members that respond to this node, including itself.",
+            () => 1 + peers.Others.Count(static link => link.IsReachable));
+        _meter.CreateObservableCounter(
+            "sched.raft.leader_changes", () => raft.LeaderChanges, "{change}", "Elections of a leader seen.");
+        _meter.CreateObservableGauge(
+            "sched.raft.replication.lag.entries",
+            () => raft.ReplicationLag.Select(static follower =>
+                new Measurement<long>(follower.Entries, new KeyValuePair<string, object?>("peer", follower.Name))),
+            "{entry}", "Entries that a follower has not stored yet.");
+    }
+
+    // The gauge has no sample while the value is null.
+    private void Gauge(string name, string unit, string description, Func<double?> read) =>
+        _meter.CreateObservableGauge<double>(
+            name, () => read() is { } value ? [new Measurement<double>(value)] : Array.Empty<Measurement<double>>(),
+            unit, description);
+}

@@ -1,0 +1,52 @@
+using System.Globalization;
+using System.IO.Pipelines;
+using System.Text;
+
+namespace Sched.Server.Telemetry;
+
+/// <summary>Writes metrics in the Prometheus text format.</summary>
+/// <param name="commonLabels">The labels of every sample.</param>
+internal sealed class PrometheusWriter(
+    PipeWriter output, KeyValuePair<string, object?>[] commonLabels, CancellationToken stop) : IMetricWriter
+{
+    private readonly StringBuilder _line = new();
+    private string _name = "";
+
+    /// <summary>
+    /// Translates an instrument's name as the OpenTelemetry specification for Prometheus compatibility does: the unit
+    /// becomes a suffix, and a counter ends in <c>_total</c>.
+    /// </summary>
+    public static string NameOf(string instrument, string? unit, bool isCounter) =>
+        instrument.Replace('.', '_') + unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" }
+        + (isCounter ? "_total" : "");
+
+    public void Begin(string name, string type, string help)
+    {
+        _name = name;
+        Encoding.UTF8.GetBytes($"# HELP {name} {help}\n# TYPE {name} {type}\n", output);
+    }
+
+    public void Add(ReadOnlySpan<KeyValuePair<string, object?>> labels, double value, string suffix = "")
+    {
+        _line.Clear().Append(_name).Append(suffix).Append('{');
+        AppendLabels(labels);
+        AppendLabels(commonLabels);
+        _line.Length -= _line[^1] == ',' ? 1 : 0;
+        Encoding.UTF8.GetBytes(_line.Append(CultureInfo.InvariantCulture, $"}} {value}\n").ToString(), output);
+    }
+
+    public async Task FlushAsync() => await output.FlushAsync(stop);
+
+    private void AppendLabels(ReadOnlySpan<KeyValuePair<string, object?>> labels)
+    {
+        foreach (var (name, value) in labels)
+        {
+            _line.Append(name.Replace('.', '_')).Append("=\"").Append(Escape(value)).Append("\",");
+        }
+    }
+
+    private static string Escape(object? value) => (Convert.ToString(value, CultureInfo.InvariantCulture) ?? "")
+        .Replace("\\", "\\\\", StringComparison.Ordinal)
+        .Replace("\"", "\\\"", StringComparison.Ordinal)
+        .Replace("\n", "\\n", StringComparison.Ordinal);
+}

@@ -1,0 +1,54 @@
+using System.Diagnostics.Metrics;
+using System.Text.Json;
+using Grpc.Core;
+
+namespace Sched.Server.Telemetry;
+
+/// <summary>The rate, errors and latency of client requests.</summary>
+/// <remarks>
+/// A request is counted once, by the node that the client called, whether it came by gRPC or by HTTP.
+/// <c>rpc_method</c> is a name such as <c>sched.v1.JobService/SubmitJob</c>, or <c>_OTHER</c> for an unknown method.
+/// <c>rpc_response_status_code</c> is a gRPC code such as <c>OK</c> or <c>UNAVAILABLE</c>. The <c>outcome</c> of a
+/// submitted job is <c>created</c>, <c>duplicate</c> or <c>rejected</c>.
+/// </remarks>
+internal static class RequestMetrics
+{
+    /// <summary>Stands for all methods that do not exist, so that clients cannot create time series.</summary>
+    public const string UnknownMethod = "_OTHER";
+
+    private static readonly Meter Meter = new(MetricsPipeline.MeterName);
+
+    private static readonly Histogram<double> Calls = Meter.CreateHistogram<double>(
+        "rpc.server.call.duration", "s", "Time from receiving a request until the response is complete.");
+
+    private static readonly Counter<long> Submissions = Meter.CreateCounter<long>(
+        "sched.jobs.submitted", "{job}", "Jobs that clients have submitted, by outcome.");
+
+    private static readonly string[] CodeNames = Array.ConvertAll(
+        Enum.GetNames<StatusCode>(), JsonNamingPolicy.SnakeCaseUpper.ConvertName);
+
+    /// <summary>Creates the series of each outcome, because Prometheus sees no increase in a first sample.</summary>
+    public static void StartAtZero() => CountSubmissions(0, 0, 0);
+
+    public static void RecordCall(string method, StatusCode code, TimeSpan duration) => Calls.Record(
+        duration.TotalSeconds,
+        new("rpc.method", method),
+        new("rpc.response.status_code", CodeNames[(uint)code < CodeNames.Length ? (int)code : (int)StatusCode.Unknown]),
+        new("rpc.system.name", "grpc"));
+
+    public static void CountSubmissions(int created, int duplicate, int rejected)
+    {
+        var isStart = created + duplicate + rejected == 0;
+        Add(created, "created");
+        Add(duplicate, "duplicate");
+        Add(rejected, "rejected");
+
+        void Add(int jobs, string outcome)
+        {
+            if (jobs > 0 || isStart)
+            {
+                Submissions.Add(jobs, new KeyValuePair<string, object?>("outcome", outcome));
+            }
+        }
+    }
+}
