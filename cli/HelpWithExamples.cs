@@ -181,6 +181,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               ENTRIES  entries in its log
               LOG      size of its log
               FREE     free space on its disk
+              MEM      share of its memory limit that is in use, without the page cache
               CLOCK    how far its wall clock is ahead of the clock of the responding node
             """,
         ["backup"] = """

@@ -19,6 +19,7 @@ internal static class ClusterOutput
         new("ENTRIES", IsNumber: true),
         new("LOG", IsNumber: true),
         new("FREE", IsNumber: true),
+        new("MEM", IsNumber: true),
         new("CLOCK", IsNumber: true),
     ];
 
@@ -64,7 +65,7 @@ internal static class ClusterOutput
     // Formats a member's table row. If the node ID is empty, the responding node has had no contact with the member
     // since startup, so only the member's name is known.
     private static string[] Row(Member member, long committed) => member.NodeId.Length == 0
-        ? [member.Name, NotKnown, "UNREACHABLE", NotKnown, NotKnown, NotKnown, NotKnown, NotKnown, NotKnown]
+        ? [member.Name, NotKnown, "UNREACHABLE", .. Columns[3..].Select(static _ => NotKnown)]
         :
         [
             member.Name,
@@ -75,6 +76,7 @@ internal static class ClusterOutput
             Number(member.RetainedEntries),
             Bytes(member.LogBytes),
             Bytes(member.DiskFreeBytes),
+            member.MemoryLimitBytes == 0 ? NotKnown : $"{member.MemoryBytes * 100 / member.MemoryLimitBytes}%",
             Offset(TimeSpan.FromMilliseconds(member.ClockOffsetMs)),
         ];
 

@@ -53,7 +53,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     public DigestHistory Marks { get; } = new();
 
     /// <summary>Jobs that will soon be leased. The leader starts and stops this cache.</summary>
-    public JobCache Jobs { get; } = new();
+    public JobCache Jobs { get; init; } = new();
 
     public string? ErrorOf(long term, ReadOnlyMemory<byte> entry) =>
         EntryReader.ErrorOf(entry.Span) ?? (EntryReader.TermOf(entry.Span) == term

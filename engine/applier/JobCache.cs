@@ -22,6 +22,8 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
     private long _youngBytes;
     private volatile bool _isRunning;
 
+    public long BytesMax => bytesMax;
+
     /// <summary>While false, <see cref="Add"/> does nothing.</summary>
     public bool IsRunning => _isRunning;
 

@@ -6,6 +6,8 @@ namespace Sched.Leader;
 /// <summary>Limits and hooks for the leader runtime.</summary>
 public sealed record LeaderOptions
 {
+    public const long BytesWaitingDefault = 256L * 1024 * 1024;
+
     /// <summary>
     /// The maximum number of log entries being replicated at a time. A higher limit would only spread the same commands
     /// over more, smaller entries.
@@ -43,7 +45,7 @@ public sealed record LeaderOptions
     public int JobsWaitingMax { get; init; } = 200_000;
 
     /// <summary>The maximum total size in bytes of submitted jobs waiting to be proposed.</summary>
-    public long BytesWaitingMax { get; init; } = 256L * 1024 * 1024;
+    public long BytesWaitingMax { get; init; } = BytesWaitingDefault;
 
     /// <summary>
     /// The maximum number of lease grants per log entry. Workers that do not get one are served by the next entry.

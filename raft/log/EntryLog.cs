@@ -6,11 +6,9 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class EntryLog : IDisposable
 {
-    private const long MemoryBytesMax = 64 << 20;
-
     // Guards the table and the order of the records. Never held while waiting for the disk.
     private readonly Lock _lock = new();
-    private readonly EntryTable _table = new(MemoryBytesMax);
+    private readonly EntryTable _table;
     private readonly LogFiles _files;
     private long _commitIndex;
     private long _flushedIndex;
@@ -21,8 +19,9 @@ internal sealed class EntryLog : IDisposable
 
     /// <summary>Opens the log from the files in a directory.</summary>
     /// <exception cref="InvalidDataException">A file was corrupt or is missing.</exception>
-    public EntryLog(ILogDirectory directory, int fileBytes)
+    public EntryLog(ILogDirectory directory, int fileBytes, long cachedBytesMax = RaftOptions.CachedLogBytesDefault)
     {
+        _table = new EntryTable(cachedBytesMax);
         _files = LogFiles.Open(directory, fileBytes, Replay);
         _markedAt = _files.End;
         for (var index = 0L; (index = FindAfter(index, static (kind, _) => kind == RecordKind.SkipEntry)) > 0;)

@@ -88,7 +88,8 @@ internal static class LogRecovery
         try
         {
             Directory.CreateDirectory(directory);
-            entries = new EntryLog(node.Hooks.MakeDirectory(directory), node.Hooks.LogChunkBytes);
+            entries = new EntryLog(
+                node.Hooks.MakeDirectory(directory), node.Hooks.LogChunkBytes, node.CachedLogBytesMax);
             if (entries.End < votes.LogEnd || entries.FilesEnd < votes.FilesEnd)
             {
                 throw new InvalidDataException(

@@ -37,7 +37,7 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     [
         NodeAlerts.MemberUnreachable, NodeAlerts.MemberDataLost, NodeAlerts.MemberLagging, NodeAlerts.ClockSkew,
         NodeAlerts.NoClockQuorum, NodeAlerts.ClusterTimeAhead, NodeAlerts.ClockJump, NodeAlerts.NoLeader,
-        NodeAlerts.DiskFull,
+        NodeAlerts.DiskFull, NodeAlerts.MemoryFull, NodeAlerts.RedundancyLow,
     ];
 
     private readonly NotificationChannels _targets = new(node);

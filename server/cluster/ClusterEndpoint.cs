@@ -266,6 +266,8 @@ internal sealed partial class ClusterEndpoint(
             CultureInfo.InvariantCulture,
             $"{Convert.ToHexStringLower(report.Digest.Span)}@{report.DigestIndex}"),
         DiskFreeBytes = report.DiskFreeBytes,
+        MemoryBytes = report.MemoryBytes,
+        MemoryLimitBytes = report.MemoryLimitBytes,
         Version = report.Version,
         LostLeases = report.LostLeases,
         Alerts = { report.Alerts },

@@ -96,6 +96,41 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public const string DiskFull = "DISK_FULL";
 
     /// <summary>
+    /// Memory that the kernel cannot reclaim has reached 80% of the limit of this node's cgroup or machine. The alert
+    /// resolves below 77%.
+    /// </summary>
+    /// <remarks>
+    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes, or run or cancel waiting jobs.
+    /// </remarks>
+    public const string MemoryLow = "MEMORY_LOW";
+
+    /// <summary>
+    /// The leader, or too many members to leave a quorum, have reached 85% of their memory limit. Submissions are
+    /// rejected, and schedules start no runs, until usage is below 82%. Workers continue.
+    /// </summary>
+    /// <remarks>
+    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to the nodes that the message names, or run or
+    /// cancel waiting jobs.
+    /// </remarks>
+    public const string MemoryFull = "MEMORY_FULL";
+
+    /// <summary>This node has restarted at least three times within the last hour without a clean shutdown.</summary>
+    /// <remarks>
+    /// Look for the cause in the node's log, and for out-of-memory kills in <c>journalctl -k</c> or <c>kubectl describe
+    /// pod</c>. After the fix, wait or run <c>schedctl alert clear NODE NODE_RESTARTING</c>.
+    /// </remarks>
+    public const string NodeRestarting = "NODE_RESTARTING";
+
+    /// <summary>
+    /// For ten minutes the cluster has had two members, or has been reduced to one. It tolerates no node failure.
+    /// </summary>
+    /// <remarks>
+    /// <see href="docs/operate/high-availability.md">Add members</see> until there are three. To keep a single node,
+    /// remove the other members from its settings and restart it.
+    /// </remarks>
+    public const string RedundancyLow = "REDUNDANCY_LOW";
+
+    /// <summary>
     /// This node must download a checkpoint but lacks the disk space, so it stores no new log entries. It deletes its
     /// own state first if that helps and the other nodes form a majority.
     /// </summary>
@@ -221,7 +256,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public ApiError? Rejection => _raised.Values.Select(static raised => raised.Rejection).FirstOrDefault(
         static rejection => rejection is not null);
 
-    public IEnumerable<Alert> All => _raised.OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(
+    // The dictionary's own ToArray is atomic. The copy that OrderBy makes throws if an alert is raised meanwhile.
+    public IEnumerable<Alert> All => _raised.ToArray().OrderBy(static pair => pair.Key, StringComparer.Ordinal).Select(
         pair => NodeAlertCatalog.Help(new Alert
         {
             Kind = pair.Key,

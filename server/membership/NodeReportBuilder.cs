@@ -36,7 +36,7 @@ internal sealed class NodeReportBuilder(
             static engine => (engine.Digest, engine.LastIndex, engine.Level));
         var (fetched, fetchedInAll) = raft.FetchProgress;
         var (firstMark, marks) = node.Host.Marks.Newest;
-        var time = node.Runtime.Time;
+        var (time, memory) = (node.Runtime.Time, status.Memory);
         return new NodeReport
         {
             Cluster = node.Settings.Cluster,
@@ -60,6 +60,9 @@ internal sealed class NodeReportBuilder(
             Digest = UnsafeByteOperations.UnsafeWrap(Encode(digest)),
             DigestIndex = digestIndex,
             DiskFreeBytes = status.Disk.FreeBytes ?? 0,
+            MemoryBytes = memory.Bytes,
+            MemoryLimitBytes = memory.LimitBytes,
+            IsMemoryFull = status.IsMemoryFull,
             FeatureLevel = level,
             NewestFeatureLevel = FeatureLevels.Newest,
             IsLeader = node.IsLeading,

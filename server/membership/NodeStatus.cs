@@ -1,4 +1,5 @@
 using Sched.Server.Health;
+using Sched.Server.Platform;
 using Sched.Server.Storage;
 
 namespace Sched.Server.Membership;
@@ -12,6 +13,12 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     public NodeAlerts Alerts => alerts;
 
     public DiskState Disk => disk;
+
+    /// <summary>The last measurement. Set by <c>MemoryMonitor</c>.</summary>
+    public MemoryUsage Memory { get; set; } = MemoryUsage.Unknown;
+
+    /// <summary>True while this node has no memory for new jobs. Set by <c>MemoryMonitor</c>.</summary>
+    public bool IsMemoryFull { get; set; }
 
     /// <summary>True when this node does not belong to a cluster. Set by <see cref="Bootstrapper"/>.</summary>
     public bool IsOutside { get; set; }

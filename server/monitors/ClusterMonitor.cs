@@ -20,6 +20,7 @@ internal sealed partial class ClusterMonitor(
     private readonly AlertChecks _checks = new(status.Alerts, loggers.CreateLogger<AlertChecks>());
     private readonly ClockMonitor _clocks = new(node, status, peers);
     private readonly FeatureLevelMonitor _levels = new(node, peers, memberChanges);
+    private readonly RedundancyMonitor _redundancy = new(node, status.Alerts, peers);
     private readonly CancellationTokenSource _stopping = new();
     private PeriodicTask? _loop;
     private Task _cut = Task.CompletedTask;
@@ -53,6 +54,7 @@ internal sealed partial class ClusterMonitor(
         _checks.Run("clocks", _clocks.Look);
         _checks.Run("leader", LookForLeader);
         _checks.Run("members", LookAtMembers);
+        _checks.Run("redundancy", _redundancy.Check);
         _checks.EndRound();
         if (!_isReady && (HasCaughtUp || IsLeaderless))
         {

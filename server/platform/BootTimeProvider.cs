@@ -14,6 +14,9 @@ internal sealed partial class BootTimeProvider : TimeProvider
     /// <summary>An offset added to the wall clock. Only tests/hooks sets it.</summary>
     public static Func<TimeSpan>? WallError { get; set; }
 
+    /// <summary>An offset added to the monotonic clock, in nanoseconds. Only tests/hooks sets it.</summary>
+    public static long UptimeOffsetNs { get; set; }
+
     public override DateTimeOffset GetUtcNow() =>
         WallError is { } error ? base.GetUtcNow() + error() : base.GetUtcNow();
 
@@ -23,7 +26,7 @@ internal sealed partial class BootTimeProvider : TimeProvider
     {
         var result = ClockGetTime(BootTime, out var time);
         return result == 0
-            ? (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds
+            ? (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds + UptimeOffsetNs
             : throw new InvalidOperationException("This system has no CLOCK_BOOTTIME.");
     }
 

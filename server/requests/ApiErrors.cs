@@ -247,6 +247,12 @@ internal static class ApiErrors
         $"Disk space is low on {members}. Free some space. Existing jobs continue.",
         ("member", members));
 
+    public static ApiError MemoryFull(string members, int percent) => new(
+        StatusCode.ResourceExhausted, ErrorReason.MemoryFull,
+        $"Memory use has reached {percent}% of the limit on {members}, so new jobs are rejected. Existing jobs "
+        + "continue. Retry later, add memory, or cancel waiting jobs.",
+        ("member", members));
+
     /// <summary>There is no leader because too many members are out of disk space.</summary>
     public static ApiError OutOfCapacity(string members) => new(
         StatusCode.ResourceExhausted, ErrorReason.DiskFull,

@@ -1,6 +1,7 @@
 using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Raft;
+using Sched.Server.Platform;
 using Sched.Store.Disk;
 
 namespace Sched.Server.Storage;
@@ -24,6 +25,8 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     private Task<LoadedState>? _loading;
 
     public string Name => PartName;
+
+    public MemoryBudget Budget { get; init; } = new(limitBytes: 0);
 
     /// <summary>
     /// Modifies the engine state in a checkpoint, offline. If the manifest belongs to another checkpoint part, it is
@@ -139,7 +142,7 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
         _snapshot = null;
         var bytesPerSecond = snapshot.Length > LargeBytes ? BytesPerSecondOfLarge : BytesPerSecond;
         using var file = ThrottledStream.Create(
-            path, bytesPerSecond, () => snapshot.CopiedBytes > CopiedBytesMax, token);
+            path, bytesPerSecond, () => snapshot.CopiedBytes > Budget.Scale(CopiedBytesMax), token);
         snapshot.WriteTo(file);
         file.Flush();
         return bytesPerSecond;

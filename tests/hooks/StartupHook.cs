@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 using Sched.Engine.Applier;
 using Sched.Server.Platform;
@@ -10,6 +11,8 @@ using Sched.Wire.Format;
 /// </summary>
 internal static class StartupHook
 {
+    private const PosixSignal User2 = (PosixSignal)12;
+
     public static void Initialize()
     {
         if (Environment.GetEnvironmentVariable("SCHED_TEST_POISON") is { } once)
@@ -22,6 +25,11 @@ internal static class StartupHook
             ShiftClock(file);
         }
 
+        if (Environment.GetEnvironmentVariable("SCHED_TEST_SKIP_HOURS") is { } hours)
+        {
+            SkipOnSignal(TimeSpan.FromHours(int.Parse(hours, CultureInfo.InvariantCulture)));
+        }
+
         if (Environment.GetEnvironmentVariable("SCHED_TEST_SLOW_MAIL") is not null)
         {
             Console.SetOut(new SlowMail(Console.Out));
@@ -31,6 +39,16 @@ internal static class StartupHook
     // Offsets the wall clock by the number of seconds in a file, which the test can change while the node runs.
     private static void ShiftClock(string file) => BootTimeProvider.WallError = () =>
         TimeSpan.FromSeconds(double.Parse(File.ReadAllText(file), CultureInfo.InvariantCulture));
+
+    // Advances both clocks on SIGUSR2, as if the machine had been suspended. Retention ignores the wall clock.
+    private static void SkipOnSignal(TimeSpan time) => AppContext.SetData(
+        nameof(SkipOnSignal),
+        PosixSignalRegistration.Create(User2, signal =>
+        {
+            signal.Cancel = true;
+            BootTimeProvider.UptimeOffsetNs = (long)time.TotalNanoseconds;
+            BootTimeProvider.WallError = () => time;
+        }));
 
     /// <summary>
     /// Makes the engine throw when it stores a <c>poison</c> job, finishes a <c>poisoned-end</c> job, or stores a

@@ -101,6 +101,11 @@ public static class ErrorReasons
     /// </summary>
     public const string DiskFull = "DISK_FULL";
 
+    /// <summary>
+    /// Too little memory is free. No jobs are accepted. <c>Metadata["member"]</c> names the nodes.
+    /// </summary>
+    public const string MemoryFull = "MEMORY_FULL";
+
     /// <summary>The node's disk is not responding. Another node may serve the request.</summary>
     public const string DiskHung = "DISK_HUNG";
 

@@ -20,9 +20,9 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
     private const int QueuesMax = 16;
     private const int JobsPerRead = 512;
 
-    // Each scan prefetches up to this many bytes of due jobs, and the same amount of ready jobs. The limit is small
-    // enough for both to fit in the cache.
-    private const long BytesPerLook = JobCache.BytesMaxDefault / 12;
+    // Each scan prefetches due jobs up to this fraction of the cache, and the same amount of ready jobs, so that both
+    // fit in it.
+    private const int LooksPerCache = 12;
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
@@ -113,10 +113,11 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
 
     private int Look(JobEngine engine)
     {
-        var count = engine.Due.NextRuns(_clock.NowMs() + AheadMs, _looked.AsSpan(0, DueMax), BytesPerLook);
+        var bytesMax = _host.Jobs.BytesMax / LooksPerCache;
+        var count = engine.Due.NextRuns(_clock.NowMs() + AheadMs, _looked.AsSpan(0, DueMax), bytesMax);
         foreach (var queue in _dispatcher.HotQueues.Take(QueuesMax))
         {
-            count += engine.Queues.FirstReadyRuns(queue, _looked.AsSpan(count, ReadyMax), BytesPerLook / QueuesMax);
+            count += engine.Queues.FirstReadyRuns(queue, _looked.AsSpan(count, ReadyMax), bytesMax / QueuesMax);
         }
 
         return count;

@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Http.Features;
 using Sched.Dashboard;
 using Sched.Server.Auth;
 using Sched.Server.Membership;
+using Sched.Server.Platform;
 using Sched.Server.Workers;
 
 namespace Sched.Server.Http;
@@ -13,7 +14,7 @@ namespace Sched.Server.Http;
 /// <summary>
 /// Protects the node's memory from clients that send partial requests or do not read responses. Peers are trusted.
 /// </summary>
-internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticator)
+internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticator, MemoryBudget budget)
 {
     // The total memory for buffered requests and responses: a hundred maximum-size messages. This is ample, because a
     // request is normally buffered for only milliseconds.
@@ -29,10 +30,10 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly PerClientQuota _held = new(HeldBytesMax);
+    private readonly PerClientQuota _held = new(budget.Scale(HeldBytesMax));
 
     // Unauthenticated clients have a separate quota, so they cannot starve authenticated callers.
-    private readonly PerClientQuota _heldByUnauthenticated = new(HeldBytesMax / 2);
+    private readonly PerClientQuota _heldByUnauthenticated = new(budget.Scale(HeldBytesMax) / 2);
 
     public async Task CheckAsync(HttpContext context, RequestDelegate next)
     {

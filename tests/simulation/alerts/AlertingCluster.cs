@@ -79,7 +79,8 @@ internal sealed class AlertingCluster : IDisposable
         return (new FeatureLevelMonitor(node, peers, changes), changes, peers);
     }
 
-    private static (LocalNode Self, NodeStatus Status, Replica Replica, PeerTable Peers) NewNode(
+    /// <summary>Creates the parts of the first node of a cluster, backed by the given leader.</summary>
+    public static (LocalNode Self, NodeStatus Status, Replica Replica, PeerTable Peers) NewNode(
         FaultFreeLeader leader, IRecordReader store, string[] members, Func<MemberAddress, CallInvoker>? connect = null)
     {
         var address = new IPEndPoint(IPAddress.Loopback, 1);

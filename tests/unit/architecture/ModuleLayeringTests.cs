@@ -58,6 +58,8 @@ public sealed class ModuleLayeringTests
     [InlineData("IsWaitingForCopy", "Bootstrapper")]
     [InlineData("Stall", "FailedEntryMonitor")]
     [InlineData("UntrustedClockJump", "ClockMonitor")]
+    [InlineData("Memory", "MemoryMonitor")]
+    [InlineData("IsMemoryFull", "MemoryMonitor")]
     [InlineData("IsLow", "DiskMonitor")]
     [InlineData("IsOutOfSpace", "DiskMonitor")]
     public void A_status_flag_has_one_writer(string flag, string writer) => Assert.Equal(

@@ -360,8 +360,8 @@ public sealed class CommandTests
         Assert.Equal(0, await terminal.RunAsync("cluster status"));
         var lines = terminal.Out.Split('\n');
         Assert.All(lines, line => Assert.InRange(line.Length, 0, 80));
-        Assert.Matches(@"leader +1234567 +0 +345678 +46M +117G +\+1ms\n", terminal.Out);
-        Assert.Matches(@"follower +1234500 +67 +345678 +46M +117G +\+1ms\n", terminal.Out);
+        Assert.Matches(@"leader +1234567 +0 +345678 +46M +117G +45% +\+1ms\n", terminal.Out);
+        Assert.Matches(@"follower +1234500 +67 +345678 +46M +117G +45% +\+1ms\n", terminal.Out);
         Assert.Single(lines, line => line.Contains("UNREACHABLE", StringComparison.Ordinal));
     }
 
@@ -503,6 +503,8 @@ public sealed class CommandTests
         RetainedEntries = 345_678,
         LogBytes = 48_000_000,
         DiskFreeBytes = 126_000_000_000,
+        MemoryBytes = 900_000_000,
+        MemoryLimitBytes = 2_000_000_000,
         ClockOffsetMs = 1,
     };
 

@@ -211,9 +211,10 @@ internal sealed class PoisonedCluster : IAsyncDisposable
             {
                 var members = (await leader.Api.GetClusterAsync()).Members;
                 return members.Select(member => member.Digest).Distinct().Count() == 1
-                    && members.All(member => member.IsReachable && member.Alerts.Count == 0);
+                    && members.All(member => member.IsReachable
+                        && member.Alerts.All(static alert => alert.Kind == "NODE_RESTARTING"));
             },
-            "all nodes have the same state, and no alert");
+            "all nodes have the same state, and no alert except for their restarts");
         foreach (var id in _taken)
         {
             Assert.True(await leader.HasAsync(id), $"{id} is gone");

@@ -23,6 +23,9 @@ internal sealed class ScheddNode : NodeLocation, IDisposable
     /// <summary>Additional environment variables, applied at the next start.</summary>
     public Dictionary<string, string> Environment { get; } = [];
 
+    /// <summary>The directory of the cgroup for the next start, or null to inherit it.</summary>
+    public string? Cgroup { get; set; }
+
     /// <summary>The API token that <see cref="Api"/> sends, or null for none.</summary>
     public string? Token { get; set; }
 
@@ -76,7 +79,7 @@ internal sealed class ScheddNode : NodeLocation, IDisposable
         {
             Process?.Dispose();
             Process = ScheddProcess.Start(
-                Environment, [.. Identity, "--expected-jobs", "10000", "--disk-reserve-mb", "64", .. more]);
+                Environment, [.. Identity, "--expected-jobs", "10000", "--disk-reserve-mb", "64", .. more], Cgroup);
         }
     }
 

@@ -196,6 +196,7 @@ public sealed class OutboxTests : IDisposable
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.LimitReached, "queues", "rejected")]
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, "jobs", "retried")]
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.DiskFull, "", "retried")]
+    [InlineData(StatusCode.ResourceExhausted, ErrorReasons.MemoryFull, "", "retried")]
     [InlineData(StatusCode.ResourceExhausted, ErrorReasons.LogFull, "", "retried")]
     [InlineData(StatusCode.FailedPrecondition, ErrorReasons.NoClockQuorum, "", "retried")]
     [InlineData(StatusCode.Unauthenticated, ErrorReasons.TokenInvalid, "", "retried")]

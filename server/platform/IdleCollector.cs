@@ -7,7 +7,7 @@ namespace Sched.Server.Platform;
 /// Returns memory to the OS after a burst of work. An idle node does not allocate, so the runtime would not collect
 /// garbage for hours.
 /// </summary>
-internal sealed partial class MemoryMonitor : IAsyncDisposable
+internal sealed partial class IdleCollector : IAsyncDisposable
 {
     // The node counts as idle if it allocates fewer bytes than this per interval. A load of 100 submissions per second
     // exceeds it.
@@ -26,7 +26,7 @@ internal sealed partial class MemoryMonitor : IAsyncDisposable
     private int _looks;
     private int _calmLooks;
 
-    public MemoryMonitor(JobCache jobs, ILogger logger)
+    public IdleCollector(JobCache jobs, ILogger logger)
     {
         (_jobs, _logger) = (jobs, logger);
         _loop = new PeriodicTask(Interval, LookAsync, logger);
@@ -38,6 +38,9 @@ internal sealed partial class MemoryMonitor : IAsyncDisposable
         Collect();
         _loop.Start();
     }
+
+    /// <summary>Collects all garbage and returns its memory to the OS.</summary>
+    public static void ReleaseGarbage() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
 
     public ValueTask DisposeAsync() => _loop.DisposeAsync();
 
@@ -72,7 +75,7 @@ internal sealed partial class MemoryMonitor : IAsyncDisposable
 
     private void Collect()
     {
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
+        ReleaseGarbage();
         _least = Math.Min(_least, GC.GetTotalMemory(forceFullCollection: false));
     }
 

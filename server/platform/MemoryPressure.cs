@@ -1,0 +1,75 @@
+namespace Sched.Server.Platform;
+
+/// <summary>How close a node is to its memory limit.</summary>
+internal enum MemoryLevel
+{
+    Normal,
+    Low,
+    Full,
+}
+
+/// <summary>
+/// Derives the memory level from the usage. The level changes only on a measurement that directly follows a garbage
+/// collection, because garbage can take a fifth of a small limit. Not thread-safe.
+/// </summary>
+/// <param name="measure">Returns the current usage.</param>
+/// <param name="collect">Collects garbage and returns the freed memory to the OS.</param>
+internal sealed class MemoryPressure(Func<MemoryUsage> measure, Action collect, TimeProvider time)
+{
+    public const int LowPercent = 80;
+
+    // The rest is for garbage, running jobs, the pages that a checkpoint copies, and the program's code.
+    public const int FullPercent = 85;
+
+    // From this usage on, any growth causes an immediate collection, because a slow node is better than a killed node.
+    private const int UrgentPercent = 90;
+    private const int GrowthPercent = 2;
+
+    // A level ends this far below its threshold, so that it does not flap.
+    private const int HysteresisPercent = 3;
+
+    // Other collections are this multiple of their duration apart, which bounds their share of the CPU.
+    private const int PausesBetweenCollections = 10;
+
+    // How often a raised level is checked again. An idle node would not collect its garbage otherwise.
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(10);
+
+    private long _collectedAt = time.GetTimestamp();
+    private TimeSpan _pause;
+    private long _collectedPercent;
+
+    public MemoryLevel Level { get; private set; }
+
+    /// <summary>Measures the usage, updates <see cref="Level"/>, and returns the usage.</summary>
+    public MemoryUsage Update()
+    {
+        var usage = measure();
+        if (!IsCollectionDue(usage.Percent))
+        {
+            return usage;
+        }
+
+        var start = time.GetTimestamp();
+        collect();
+        (_collectedAt, _pause) = (time.GetTimestamp(), time.GetElapsedTime(start));
+        usage = measure();
+        _collectedPercent = usage.Percent;
+        Level = usage.Percent >= FullPercent - (Level == MemoryLevel.Full ? HysteresisPercent : 0) ? MemoryLevel.Full
+            : usage.Percent >= LowPercent - (Level == MemoryLevel.Normal ? 0 : HysteresisPercent) ? MemoryLevel.Low
+            : MemoryLevel.Normal;
+        return usage;
+    }
+
+    private bool IsCollectionDue(long percent)
+    {
+        var elapsed = time.GetElapsedTime(_collectedAt);
+        var mayChange = Level switch
+        {
+            MemoryLevel.Normal => percent >= LowPercent,
+            MemoryLevel.Low => percent >= FullPercent || elapsed >= RecheckInterval,
+            _ => elapsed >= RecheckInterval,
+        };
+        return percent >= Math.Max(UrgentPercent, _collectedPercent + GrowthPercent)
+            || (mayChange && elapsed >= _pause * PausesBetweenCollections);
+    }
+}
