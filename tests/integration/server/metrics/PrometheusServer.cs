@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Sched.Tests.Integration.Store;
 using Sched.Tests.Nodes;
 using Xunit;
@@ -9,26 +10,35 @@ using Xunit;
 namespace Sched.Tests.Integration.Metrics;
 
 /// <summary>
-/// A private Prometheus that scrapes the nodes every second and loads the alerting rules in <c>deploy</c>. The test is
-/// skipped if Prometheus is not installed.
+/// A private Prometheus that scrapes the nodes every second and loads the rules in <c>deploy</c>, with their durations
+/// shortened to seconds. The test is skipped if Prometheus is not installed.
 /// </summary>
-internal sealed class PrometheusServer : IDisposable
+internal sealed partial class PrometheusServer : IDisposable
 {
+    /// <summary>The range over which the tests compute rates.</summary>
+    public const string Window = "15s";
+
     private readonly TestDirectory _directory = new();
     private readonly RunningProgram _server;
     private readonly HttpClient _client;
 
     private PrometheusServer(string[] nodes)
     {
+        var rules = File.ReadAllText(Path.Combine(Checkout.Root, "deploy", "alerts.yml"));
+        File.WriteAllText(
+            Path.Combine(_directory.Path, "alerts.yml"),
+            Duration().Replace(rules, "1s").Replace("[3m]", $"[{Window}]", StringComparison.Ordinal));
+
+        // The job name and the target label are those of a typical Kubernetes installation.
         var config = Path.Combine(_directory.Path, "prometheus.yml");
         File.WriteAllText(
             config,
             $$"""
             global: { scrape_interval: 1s, evaluation_interval: 1s }
-            rule_files: ["{{Path.Combine(Checkout.Root, "deploy", "alerts.yml")}}"]
+            rule_files: [alerts.yml]
             scrape_configs:
-              - job_name: sched
-                static_configs: [{ targets: ["{{string.Join("\", \"", nodes)}}"] }]
+              - job_name: kubernetes-pods
+                static_configs: [{ targets: ["{{string.Join("\", \"", nodes)}}"], labels: { namespace: infra } }]
             """);
         var address = $"127.0.0.1:{Ports.Hold()}";
         _client = new HttpClient { BaseAddress = new Uri($"http://{address}/api/v1/") };
@@ -82,6 +92,14 @@ internal sealed class PrometheusServer : IDisposable
                 alert.GetProperty("annotations").GetProperty("summary").GetString()!,
                 alert.GetProperty("annotations").GetProperty("command").GetString()!));
 
+    /// <summary>Suspends the server during an action, so that it scrapes nothing in between.</summary>
+    public async Task SuspendDuringAsync(Func<Task> action)
+    {
+        _server.Signal(UnixSignal.Stop);
+        await action();
+        _server.Signal(UnixSignal.Continue);
+    }
+
     public void Dispose()
     {
         _server.Dispose();
@@ -97,4 +115,7 @@ internal sealed class PrometheusServer : IDisposable
         Assert.True(answer.IsSuccessStatusCode, $"{path}: {content}");
         return content.GetProperty("data");
     }
+
+    [GeneratedRegex(@"(?<=(for|interval): )\w+$", RegexOptions.Multiline)]
+    private static partial Regex Duration();
 }
