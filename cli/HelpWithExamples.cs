@@ -150,6 +150,8 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               SCHED_JOB_ID, SCHED_JOB_TYPE, SCHED_ATTEMPT, SCHED_FENCING_TOKEN, SCHED_EXECUTION_ID, SCHED_QUEUE,
               SCHED_NAMESPACE, SCHED_DUE (RFC 3339)
               SCHED_HEADER_NAME    for each header of the job
+              TRACEPARENT, TRACESTATE
+                                   the W3C trace context of the job, if it has one
               SCHED_RESULT_FILE    path of a file for the job's result, up to 4 KiB
               SCHED_BATCH          the batch to which the job can add jobs, if it is in a batch or a schedule run
               SCHED_SCHEDULE, SCHED_SCHEDULED_FIRE_TIME, SCHED_TIME_ZONE

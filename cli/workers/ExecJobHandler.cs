@@ -184,6 +184,11 @@ internal sealed class ExecJobHandler(
             environment[VariableOf(name)] = PlainText.Line(value);
         }
 
+        foreach (var (name, value) in JobTraceContext.HeadersOf(job))
+        {
+            environment[name.ToUpperInvariant()] = value;
+        }
+
         if (job.BatchName.Length > 0)
         {
             environment["SCHED_BATCH"] = job.BatchName;

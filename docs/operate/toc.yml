@@ -25,6 +25,8 @@
   items:
     - name: Monitoring
       href: monitoring.md
+    - name: Traces, logs and gRPC tools
+      href: telemetry.md
     - name: Alert notifications
       href: notifications.md
     - name: Dashboard and single sign-on

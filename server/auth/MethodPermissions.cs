@@ -13,6 +13,8 @@ internal static class MethodPermissions
             method.GetOptions()?.GetExtension(AccessExtensions.Access)
                 ?? throw new InvalidOperationException($"{method.FullName} does not declare its required role."));
 
+    private static readonly V1.Access Reflecting = new() { RequiredRole = Role.Read, ClusterScoped = true };
+
     private static readonly string OfPeers = $"/{PeerService.Descriptor.FullName}/";
 
     public static V1.Access Submitting { get; } = Of($"/{JobService.Descriptor.FullName}/SubmitJob")!;
@@ -20,17 +22,27 @@ internal static class MethodPermissions
     public static V1.Access Working { get; } = Of($"/{WorkerService.Descriptor.FullName}/Work")!;
 
     /// <summary>Whether the path is exactly that of a method that clients may call.</summary>
-    public static bool IsPublic(string method) => ByMethod.ContainsKey(method);
+    public static bool IsPublic(string method) =>
+        ByMethod.ContainsKey(method) || IsHealthCheck(method) || IsReflection(method);
+
+    /// <summary>Whether the method belongs to the standard health service, which requires no token.</summary>
+    public static bool IsHealthCheck(string? method) =>
+        method is "/grpc.health.v1.Health/Check" or "/grpc.health.v1.Health/Watch";
+
+    /// <summary>Whether the method is a version of the standard reflection stream.</summary>
+    public static bool IsReflection(string? method) =>
+        method is "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo"
+            or "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo";
 
     /// <summary>
-    /// Returns the access that a method requires, or null for peer RPCs, which are authenticated by node certificates.
-    /// Unknown paths throw, because the web server ignores case and a lowercase path could otherwise bypass
-    /// authorization.
+    /// Returns the access that a method requires, or null for health checks and for peer RPCs, which are authenticated
+    /// by node certificates. Unknown paths throw, because the web server ignores case and a lowercase path could
+    /// otherwise bypass authorization.
     /// </summary>
     /// <exception cref="RpcException">The method does not exist.</exception>
     public static V1.Access? Of(string method) => ByMethod.GetValueOrDefault(method)
-        ?? (method.StartsWith(OfPeers, StringComparison.Ordinal)
-            ? null
+        ?? (method.StartsWith(OfPeers, StringComparison.Ordinal) || IsHealthCheck(method) ? null
+            : IsReflection(method) ? Reflecting
             : throw ApiErrors.NotSupported(method).ToException());
 
     /// <summary>

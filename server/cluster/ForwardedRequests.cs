@@ -3,6 +3,7 @@ using Grpc.Core;
 using Sched.Server.Auth;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
+using Sched.Server.Telemetry;
 using Sched.V1;
 using Sched.Wire.Api;
 
@@ -12,6 +13,8 @@ namespace Sched.Server.Cluster;
 internal sealed class ForwardedRequests(
     LeaderRoute route, JobEndpoint jobs, ErrorTranslator errors, Authenticator authenticator, TokenLookup tokens)
 {
+    private const string SubmitJob = "/sched.v1.JobService/SubmitJob";
+
     public FindTokenResponse FindToken(FindTokenRequest request)
     {
         ApiErrors.ThrowIf(route.IsHere ? null : route.NoLeader());
@@ -48,6 +51,10 @@ internal sealed class ForwardedRequests(
         ForwardedSubmit submit, GroupedWriter<ForwardedResponse> answers, ServerCallContext context)
     {
         var answer = new ForwardedResponse { Number = submit.Number };
+        using var span = NodeTracing.IsEnabled
+            ? NodeTracing.StartRequest(
+                SubmitJob, submit.Request, TraceHeaders.Parse(submit.TraceParent), isForwarded: true)
+            : null;
         try
         {
             // Check leadership here, because these submissions bypass ForwardingInterceptor.
@@ -60,6 +67,7 @@ internal sealed class ForwardedRequests(
         catch (Exception e)
         {
             var error = e as RpcException ?? errors.Translate(e, context);
+            span?.Fail(error);
             answer.Code = (int)error.StatusCode;
             answer.Message = error.Status.Detail;
             answer.Details = ByteString.CopyFrom(error.Trailers.GetValueBytes(ErrorTrailer.Name) ?? []);

@@ -65,9 +65,9 @@ internal static class NodeCommand
         var raw = ReadSettings(parsed, Environment.GetEnvironmentVariables());
         if (Check(raw) is not { } settings)
         {
-            await terminal.Error.WriteLineAsync(
+            await terminal.Error.WriteLineAsync(ServiceManager.MarkAsError(
                 $"schedd: invalid settings:{string.Concat(raw.Errors.Select(static error => $"\n  - {error}"))}\n"
-                + "See schedd --help, or run schedd --dev to try Sched.");
+                + "See schedd --help, or run schedd --dev to try Sched."));
             return ExitCode.Usage;
         }
 

@@ -1,10 +1,10 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
-using Microsoft.Extensions.Logging.Console;
 using Sched.Engine;
 using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
+using Sched.Server.Telemetry;
 
 namespace Sched.Server.Commands;
 
@@ -20,14 +20,15 @@ internal static class NodeRunner
 
         // By default the thread pool grows by about two threads a second, too slow for a burst of requests.
         ThreadPool.SetMinThreads(32, 32);
-        using var loggers = MakeLoggers(settings.LogLevel);
+        using var log = new NodeLog(settings);
+        using var traces = OtlpSettings.IsEnabled("TRACES") ? OtlpExport.StartTraces(settings) : null;
         int? code = null;
         for (var portTries = PortTriesMax; code is null;)
         {
             try
             {
                 var isLastTry = !settings.IsDev || --portTries == 0;
-                code = await RunOnceAsync(settings, loggers, isLastTry, parentEnded);
+                code = await RunOnceAsync(settings, log, isLastTry, parentEnded);
             }
             catch (Exception e) when (IsPortInUse(e))
             {
@@ -42,11 +43,11 @@ internal static class NodeRunner
 
     // Returns null if the node must be restarted.
     private static async Task<int?> RunOnceAsync(
-        NodeSettings settings, ILoggerFactory loggers, bool isLastTry, CancellationToken parentEnded)
+        NodeSettings settings, NodeLog log, bool isLastTry, CancellationToken parentEnded)
     {
         try
         {
-            await using var node = new Node(settings, loggers, (why, code) => Exit(loggers, why, code));
+            await using var node = new Node(settings, log.Loggers, (why, code) => Exit(log, why, code));
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(parentEnded);
             using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
             using var interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);
@@ -98,7 +99,7 @@ internal static class NodeRunner
         }
         catch (Exception e) when ((isLastTry || !IsPortInUse(e)) && ReasonOf(e) is { } reason)
         {
-            WriteLastLine(loggers, reason);
+            log.Close(reason);
             return e switch
             {
                 DataDirectoryException { IsRetired: true } => NodeExit.RetiredCode,
@@ -125,50 +126,11 @@ internal static class NodeRunner
         _ => null,
     };
 
-    private static ILoggerFactory MakeLoggers(LogLevel level) => LoggerFactory.Create(logging => logging
-        .SetMinimumLevel(level)
-        .AddFilter("Microsoft", LogLevel.Warning)
-
-        // Kestrel logs a warning and a stack trace for each client that disconnects mid-request.
-        .AddFilter("Microsoft.AspNetCore.Server.Kestrel", LogLevel.Error)
-
-        // The host would log stack traces for exceptions that this program already reports.
-        .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None)
-
-        // gRPC logs a stack trace for each malformed message, so any client could fill the disk.
-        .AddFilter("Grpc", LogLevel.Critical)
-
-        // The storage library logs thirty lines each time it opens a store.
-        .AddFilter(Node.StoreLibrary, level <= LogLevel.Debug ? LogLevel.Debug : LogLevel.Warning)
-
-        // The Raft library logs a stack trace for each unreachable member several times a second. PeerExchange already
-        // reports unreachable members.
-        .AddFilter("DotNext", level <= LogLevel.Debug ? LogLevel.Debug : LogLevel.Error)
-
-        // While a checkpoint is being downloaded, the Raft transport logs a rejected request several times a second,
-        // with a stack trace.
-        .AddFilter(Node.LogTransport, level <= LogLevel.Debug ? LogLevel.Debug : LogLevel.Critical)
-        .AddConsole(static console => console.QueueFullMode = ConsoleLoggerQueueFullMode.DropWrite)
-        .AddSimpleConsole(console =>
-        {
-            console.SingleLine = true;
-            console.UseUtcTimestamp = true;
-            console.TimestampFormat = "yyyy-MM-dd HH:mm:ss.fff ";
-            console.ColorBehavior = LoggerColorBehavior.Disabled;
-        }));
-
     // Exits without cleanup, because the disk can no longer be trusted.
-    private static void Exit(ILoggerFactory loggers, string why, int code)
+    private static void Exit(NodeLog log, string why, int code)
     {
-        WriteLastLine(loggers, $"{why} Exiting with code {code}.");
+        log.Close($"{why} Exiting with code {code}.");
         FatalExit.Now(code);
-    }
-
-    // Log messages are written by a background thread. Flush them first, so that the output ends with the reason.
-    private static void WriteLastLine(ILoggerFactory loggers, string reason)
-    {
-        loggers.Dispose();
-        Console.Error.WriteLine($"schedd: {reason}");
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Sched.Engine;
 using Sched.Leader;
+using Sched.Server.Telemetry;
 using Sched.V1;
 using static Sched.Server.Requests.ApiErrors;
 
@@ -153,7 +154,9 @@ internal sealed partial class JobEndpoint
 
     private async Task<AppliedCommand> ProposeAsync(Command submit, string space, int jobs, string caller)
     {
+        using var span = NodeTracing.StartStep("commit")?.SetTag("messaging.batch.message_count", jobs);
         var applied = await node.Runtime.ProposeAsync(caller, submit);
+        span?.SetTag("sched.log.index", applied.Index);
         if (applied.Result.Items.Length != jobs)
         {
             ThrowIf(ApiErrors.Of(applied.Result.Code, space));

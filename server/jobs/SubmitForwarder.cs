@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Sched.Server.Telemetry;
 using Sched.V1;
 using Sched.Wire.Api;
 
@@ -56,6 +57,7 @@ internal sealed class SubmitForwarder
             Caller = caller.Text,
             Token = caller.Principal.Token.Id,
             Request = request,
+            TraceParent = NodeTracing.CurrentTraceParent ?? "",
         });
         try
         {

@@ -20,6 +20,9 @@ internal static class PeerChannel
             {
                 ConnectTimeout = TimeSpan.FromSeconds(1),
 
+                // Forwarded requests carry their trace context explicitly, because submissions share one stream.
+                ActivityHeadersPropagator = null,
+
                 // Encrypt here and not in the HTTP library, because the keys may change while the channel is open.
                 ConnectCallback = tls is null ? null : (_, token) => ConnectAsync(peer, tls, token),
 

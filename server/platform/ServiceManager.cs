@@ -2,10 +2,21 @@ using System.Net.Sockets;
 
 namespace Sched.Server.Platform;
 
-/// <summary>Notifies systemd that this node is ready (the unit has <c>Type=notify</c>).</summary>
+/// <summary>The node's interface to systemd.</summary>
 internal static class ServiceManager
 {
-    /// <summary>Does nothing unless the node was started by systemd.</summary>
+    /// <summary>
+    /// Whether standard output goes to the journal. Child processes with other outputs inherit the variable too, so its
+    /// inode must match.
+    /// </summary>
+    public static bool IsOutputJournal =>
+        Environment.GetEnvironmentVariable("JOURNAL_STREAM")?.Split(':') is [_, var inode]
+        && new FileInfo("/proc/self/fd/1").LinkTarget == $"socket:[{inode}]";
+
+    /// <summary>Gives each line the priority <c>err</c> if the output goes to the journal.</summary>
+    public static string MarkAsError(string text) => IsOutputJournal ? $"<3>{text.ReplaceLineEndings("\n<3>")}" : text;
+
+    /// <summary>Reports readiness for <c>Type=notify</c>. Does nothing unless systemd started the node.</summary>
     public static void NotifyReady()
     {
         if (Environment.GetEnvironmentVariable("NOTIFY_SOCKET") is { Length: > 0 } path)

@@ -84,6 +84,7 @@ internal sealed record NodeSettings
     public long CopyBytesPerSecond { get; init; } = 100L << 20;
 
     public LogLevel LogLevel { get; init; } = LogLevel.Information;
+    public LogFormat LogFormat { get; init; }
 
     /// <summary>True for a single node on a developer's machine.</summary>
     public bool IsDev { get; init; }

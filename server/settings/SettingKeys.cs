@@ -170,6 +170,12 @@ internal static class SettingKeys
     /// <summary>Only <c>debug</c> logs individual jobs.</summary>
     public const string LogLevel = "log-level";
 
+    /// <summary>
+    /// Timestamps are in UTC. In the systemd journal, <c>text</c> has a priority instead of a timestamp. See
+    /// <see href="docs/operate/telemetry.md">Traces, logs and gRPC tools</see>.
+    /// </summary>
+    public const string LogFormat = "log-format";
+
     // These exist only on the command line.
     public const string Config = "config";
     public const string Dev = "dev";
@@ -202,6 +208,7 @@ internal static class SettingKeys
         new(ElectionTimeout, "LOW-HIGH", "300-500", "Minimum and maximum election timeout, in milliseconds."),
         new(DiskReserve, "NUMBER", "1024", "Rejects submissions when free disk space is below this, in megabytes."),
         new(LogLevel, "LEVEL", "information", "debug, information, warning or error."),
+        new(LogFormat, "FORMAT", "text", "text, or json for one JSON object per line."),
     ];
 
     /// <summary>Advanced settings. The defaults rarely need changing.</summary>

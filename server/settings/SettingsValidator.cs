@@ -66,6 +66,7 @@ internal sealed class SettingsValidator(RawSettings raw)
             DiskReserveBytes = Number(SettingKeys.DiskReserve, 0, 1 << 20) << 20,
             CopyBytesPerSecond = Number(SettingKeys.CopyRate, 1, 10_000) << 20,
             LogLevel = Level(),
+            LogFormat = Format(),
         };
         CheckName(SettingKeys.Name, settings.Name);
         CheckName(SettingKeys.ClusterName, settings.Cluster);
@@ -324,6 +325,17 @@ internal sealed class SettingsValidator(RawSettings raw)
                 _errors.Add($"--{SettingKeys.LogLevel}: '{other}' is not one of debug, information, warning, error.");
                 return LogLevel.Information;
         }
+    }
+
+    private LogFormat Format()
+    {
+        var text = Text(SettingKeys.LogFormat);
+        if (text is not ("text" or "json"))
+        {
+            _errors.Add($"--{SettingKeys.LogFormat}: '{text}' is not one of text, json.");
+        }
+
+        return text == "json" ? LogFormat.Json : LogFormat.Text;
     }
 
     private void CheckName(string key, string name)

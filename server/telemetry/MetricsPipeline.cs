@@ -34,7 +34,8 @@ internal sealed class MetricsPipeline : IDisposable
         {
             _cluster = new SampledInstruments(writeClusterMetrics);
             _exported = NewBuilder().AddMeter(SampledInstruments.MeterName)
-                .SetResourceBuilder(OtlpSettings.Resource(settings)).AddOtlpExporter().Build();
+                .SetResourceBuilder(OtlpSettings.Resource(settings))
+                .AddOtlpExporter(static exporter => OtlpSettings.Override("METRICS", exporter)).Build();
         }
 
         RequestMetrics.StartAtZero();

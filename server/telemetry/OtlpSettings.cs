@@ -1,3 +1,5 @@
+using System.Globalization;
+using OpenTelemetry.Exporter;
 using OpenTelemetry.Resources;
 using Sched.Server.Platform;
 using Sched.Server.Settings;
@@ -31,6 +33,35 @@ internal static class OtlpSettings
             ? exporters.Split(',', StringSplitOptions.TrimEntries).Contains("otlp", StringComparer.OrdinalIgnoreCase)
             : !string.IsNullOrEmpty(variable("OTEL_EXPORTER_OTLP_ENDPOINT"))
                 || !string.IsNullOrEmpty(variable($"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"));
+    }
+
+    /// <summary>
+    /// Applies the variables for one signal, such as <c>OTEL_EXPORTER_OTLP_TRACES_ENDPOINT</c>. The SDK's
+    /// <c>AddOtlpExporter</c> reads only the variables for all signals.
+    /// </summary>
+    /// <param name="signal"><c>METRICS</c>, <c>TRACES</c> or <c>LOGS</c>.</param>
+    /// <param name="exporter">The options to change.</param>
+    public static void Override(string signal, OtlpExporterOptions exporter)
+    {
+        if (Uri.TryCreate(Variable("ENDPOINT"), UriKind.Absolute, out var endpoint))
+        {
+            exporter.Endpoint = endpoint;
+        }
+
+        if (int.TryParse(Variable("TIMEOUT"), NumberStyles.None, CultureInfo.InvariantCulture, out var timeoutMs))
+        {
+            exporter.TimeoutMilliseconds = timeoutMs;
+        }
+
+        exporter.Headers = Variable("HEADERS") is { Length: > 0 } headers ? headers : exporter.Headers;
+        exporter.Protocol = Variable("PROTOCOL") switch
+        {
+            "grpc" => OtlpExportProtocol.Grpc,
+            "http/protobuf" => OtlpExportProtocol.HttpProtobuf,
+            _ => exporter.Protocol,
+        };
+
+        string? Variable(string name) => Environment.GetEnvironmentVariable($"OTEL_EXPORTER_OTLP_{signal}_{name}");
     }
 
     /// <summary>

@@ -113,6 +113,11 @@ internal sealed partial class HttpJobHandler(
             request.Headers.Add(name, value);
         }
 
+        foreach (var (name, value) in JobTraceContext.HeadersOf(job))
+        {
+            request.Headers.TryAddWithoutValidation(name, value);
+        }
+
         var isNamed = allowed.IsNamed(call.Url);
         foreach (var (name, value) in isNamed ? Headers : [])
         {

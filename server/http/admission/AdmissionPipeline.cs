@@ -12,7 +12,8 @@ internal static class AdmissionPipeline
     /// </summary>
     public static readonly IReadOnlyList<Type> Interceptors =
     [
-        typeof(SubmissionCounter), typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(ForwardingInterceptor),
+        typeof(SubmissionCounter), typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(TracingInterceptor),
+        typeof(ForwardingInterceptor),
     ];
 
     /// <summary>Adds the middleware, and then one branch for each handler.</summary>

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Sched.Server.Auth;
 using Sched.Server.Membership;
 
 namespace Sched.Server.Http;
@@ -62,7 +63,7 @@ internal sealed class ErrorInterceptor(NodeStatus status, ErrorTranslator errors
 
     private void ThrowIfStopping(ServerCallContext context)
     {
-        if (status.IsStopping && !RequestClass.IsFromPeer(context))
+        if (status.IsStopping && !RequestClass.IsFromPeer(context) && !MethodPermissions.IsHealthCheck(context.Method))
         {
             throw ApiErrors.Stopping().ToException();
         }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -6,6 +7,7 @@ using Sched.Leader;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
 using Sched.Server.Peers;
+using Sched.Server.Telemetry;
 using Sched.V1;
 using Sched.Wire.Api;
 
@@ -21,7 +23,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
     private static readonly string[] ServedAnywhere =
     [
         "/sched.v1.ClusterService/GetCluster", "/sched.v1.AlertService/ClearAlert",
-        "/sched.v1.AccessService/GetCurrentToken",
+        "/sched.v1.AccessService/GetCurrentToken", "/grpc.health.v1.Health/Check",
     ];
 
     // The request header that allows a stale read, and the response header with the state's age in milliseconds.
@@ -106,6 +108,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
         where TRequest : class
         where TResponse : class
     {
+        using var span = NodeTracing.StartStep("forward", ActivityKind.Client);
         route.SetOut();
         try
         {
@@ -127,6 +130,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
         }
         catch (RpcException e)
         {
+            span?.Fail(e);
             context.CancellationToken.ThrowIfCancellationRequested();
 
             // If the target is no longer the leader, delay a poll's error until this node sees the leader change. Other
@@ -156,7 +160,13 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
             context.CancellationToken, context.Method == Transfer ? CancellationToken.None : left);
-        var options = new CallOptions(CallerHeaders.Forward(context), cancellationToken: either.Token);
+        var headers = CallerHeaders.Forward(context);
+        if (NodeTracing.CurrentTraceParent is { } traceParent)
+        {
+            headers.Add(TraceHeaders.TraceParent, traceParent);
+        }
+
+        var options = new CallOptions(headers, cancellationToken: either.Token);
         using var call = leader.Invoker.AsyncUnaryCall(
             ProtobufMethod<TRequest, TResponse>.Of(context.Method), host: null, options, request);
         return await call.ResponseAsync;

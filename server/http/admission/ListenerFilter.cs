@@ -25,7 +25,8 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
     {
         var (listener, kind) = RequestClass.Of(context);
         var (isPlain, isMetrics) = (listener == ListenerKind.Plain, kind == RequestKind.Metrics);
-        if (listener is ListenerKind.Peer or ListenerKind.AdminSocket || kind == RequestKind.Health)
+        if (listener is ListenerKind.Peer or ListenerKind.AdminSocket || kind == RequestKind.Health
+            || (kind == RequestKind.Grpc && MethodPermissions.IsHealthCheck(context.Request.Path.Value)))
         {
             return isMetrics ? ServeAsync(context, Principal.Administrator, next) : next(context);
         }

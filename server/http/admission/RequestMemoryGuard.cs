@@ -45,7 +45,8 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         }
 
         using var held = new MemoryReservation();
-        if (kind == RequestKind.Grpc && context.Request.Path == StreamingWorkerService.WorkPath)
+        if (kind == RequestKind.Grpc && (context.Request.Path == StreamingWorkerService.WorkPath
+            || MethodPermissions.IsReflection(context.Request.Path.Value)))
         {
             context.Features.Set<IRequestBodyPipeFeature>(new MessageReader(
                 context.Request.BodyReader, reader => ReceiveAsync(context, reader, held, isStream: true), held));

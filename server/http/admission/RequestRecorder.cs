@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Diagnostics;
 using Grpc.Core;
+using Sched.Server.Auth;
 using Sched.Server.Telemetry;
 using Sched.V1;
 
@@ -21,6 +22,7 @@ internal static class RequestRecorder
         {
             Kind: RequestKind.Grpc or RequestKind.HttpApi or RequestKind.Ping, Listener: not ListenerKind.Peer,
         }
+        && !MethodPermissions.IsHealthCheck(context.Request.Path.Value)
             ? MeasureAsync(context, next)
             : next(context);
 

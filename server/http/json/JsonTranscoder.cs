@@ -4,6 +4,7 @@ using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Sched.Dashboard;
 using Sched.Server.Auth;
+using Sched.Server.Telemetry;
 using Sched.V1;
 using Sched.Wire.Api;
 using Sched.Wire.Api.Json;
@@ -52,6 +53,7 @@ internal sealed class JsonTranscoder(InProcessInvoker calls, PingHandler pings, 
             context.Features.Set(route);
             var request = route.Read(path, context.Request.Query, await BodyAsync(context));
             TakeKeyAsId(context, request, route);
+            TraceHeaders.CopyToJobs(context.Request, request);
             if (route.Call.IsServerStreaming)
             {
                 context.Response.ContentType = "application/octet-stream";

@@ -17,6 +17,7 @@ public sealed class HttpJobResponseTests : IDisposable
 
     private readonly TcpListener _site = new(IPAddress.Loopback, 0);
     private readonly List<string> _heard = [];
+    private readonly Dictionary<string, string> _jobHeaders = [];
     private (string Name, string Value)[] _headers = [];
 
     public HttpJobResponseTests()
@@ -68,6 +69,18 @@ public sealed class HttpJobResponseTests : IDisposable
     }
 
     [Fact]
+    public async Task A_request_has_the_trace_context_of_its_job_without_injected_headers()
+    {
+        const string TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+        (_jobHeaders["traceparent"], _jobHeaders["tracestate"]) = (TraceParent, "a=1\r\nInjected: yes");
+
+        await CallAsync("", Ok);
+
+        Assert.Contains($"\r\ntraceparent: {TraceParent}\r\n", _heard[0], StringComparison.Ordinal);
+        Assert.DoesNotContain("Injected", _heard[0], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_request_has_the_secret_headers_of_its_worker()
     {
         _headers = [("Authorization", "Bearer secret"), ("Content-Type", "text/xml")];
@@ -105,6 +118,7 @@ public sealed class HttpJobResponseTests : IDisposable
         };
         var payload = new HttpJob(new Uri($"{Site}report"), "POST", body).ToPayload();
         var lease = new Lease { Id = "a", ContentType = HttpJob.ContentType, Payload = ByteString.CopyFrom(payload) };
+        lease.Headers.Add(_jobHeaders);
         var result = JobResult.Success();
         foreach (var _ in answers)
         {

@@ -155,6 +155,16 @@ public sealed class WorkerRunTests : IDisposable
         Assert.Equal("bill-17|no route SCHED_JOB_ID=other|job|", result.Output.ToStringUtf8());
     }
 
+    [Theory]
+    [InlineData("00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01", true)]
+    [InlineData("00-invalid", false)]
+    public async Task A_command_gets_only_a_valid_trace_context(string traceParent, bool isValid)
+    {
+        (_headers["traceparent"], _headers["tracestate"]) = (traceParent, "vendor=1");
+        var result = await RunAsync("printf '%s' \"$TRACEPARENT $TRACESTATE\" > $SCHED_RESULT_FILE");
+        Assert.Equal(isValid, result.Output.ToStringUtf8() == $"{traceParent} vendor=1");
+    }
+
     [Fact]
     public async Task A_command_reads_the_payload_and_finds_the_job_in_its_environment()
     {

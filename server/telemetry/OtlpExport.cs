@@ -1,0 +1,24 @@
+using OpenTelemetry.Logs;
+using OpenTelemetry.Trace;
+using Sched.Server.Settings;
+
+namespace Sched.Server.Telemetry;
+
+/// <summary>Sets up the export of traces and logs. Only a node that exports loads the OpenTelemetry SDK.</summary>
+internal static class OtlpExport
+{
+    /// <summary>Exports spans until the result is disposed.</summary>
+    public static IDisposable StartTraces(NodeSettings settings) => OpenTelemetry.Sdk.CreateTracerProviderBuilder()
+        .SetResourceBuilder(OtlpSettings.Resource(settings))
+        .AddSource(NodeTracing.SourceName)
+        .AddOtlpExporter(static exporter => OtlpSettings.Override("TRACES", exporter))
+        .Build();
+
+    /// <summary>Exports log messages without their scopes, which could contain the path of a ping URL.</summary>
+    public static void AddLogs(ILoggingBuilder logging, NodeSettings settings) => logging.AddOpenTelemetry(options =>
+    {
+        options.IncludeFormattedMessage = true;
+        options.SetResourceBuilder(OtlpSettings.Resource(settings))
+            .AddOtlpExporter(static exporter => OtlpSettings.Override("LOGS", exporter));
+    });
+}
