@@ -31,11 +31,14 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("sched.disk.free", "By", "Free space on the disk of the data directory.", () => disk.FreeBytes);
         Gauge("sched.checkpoint.age", "s", "Time since this node's last checkpoint.", () => Age(disk.CheckpointAt));
         Gauge("sched.backup.age", "s", "Time since this node last sent a complete backup.", () => Age(disk.BackupAt));
+        Gauge("sched.memory.usage", "By", "Memory in use that cannot be reclaimed.", () => Known(status.Memory)?.Bytes);
+        Gauge("sched.memory.limit", "By", "The cgroup's or machine's limit.", () => Known(status.Memory)?.LimitBytes);
         Gauge("sched.worker.connections", "{connection}", "Open worker streams.", () => workers.ConnectionCount);
         _meter.CreateObservableCounter(
             "sched.lost_leases", () => status.LostLeases, "{lease}", "Acks rejected because the lease was lost.");
 
         double? Age(DateTimeOffset? at) => (node.Time.GetUtcNow() - at)?.TotalSeconds;
+        static MemoryUsage? Known(MemoryUsage usage) => usage.LimitBytes > 0 ? usage : null;
     }
 
     public void Dispose() => _meter.Dispose();

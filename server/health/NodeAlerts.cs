@@ -122,7 +122,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public const string NodeRestarting = "NODE_RESTARTING";
 
     /// <summary>
-    /// For ten minutes the cluster has had two members, or has been reduced to one. It tolerates no node failure.
+    /// The cluster has two members, or has been reduced to one, so it tolerates no node failure. A new cluster has ten
+    /// minutes to reach three members.
     /// </summary>
     /// <remarks>
     /// <see href="docs/operate/high-availability.md">Add members</see> until there are three. To keep a single node,

@@ -12,21 +12,23 @@ internal sealed class RedundancyMonitor(Replica node, NodeAlerts alerts, PeerTab
 {
     private const int RedundantMembersMin = 3;
 
-    // A cluster has two members for a while when it is formed by joining and when a member is replaced. Followers track
-    // this time too, so that a leader change does not restart it.
-    private static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(10);
+    // A cluster has two members for a while when it is formed by joining, and briefly when a member is replaced.
+    // Followers track this time too, so that a leader change does not restart it.
+    private static readonly TimeSpan GrowthPeriod = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ReplacementPeriod = TimeSpan.FromSeconds(20);
 
-    private bool _hasHadPeers = node.Settings.Members.Count > 1;
+    private int _mostMembers = node.Settings.Members.Count;
     private long? _reducedAt;
 
     public void Check()
     {
         var members = peers.Members.Count;
-        _hasHadPeers |= members > 1;
-        _reducedAt = _hasHadPeers && members < RedundantMembersMin ? _reducedAt ?? node.Time.GetTimestamp() : null;
+        _mostMembers = Math.Max(_mostMembers, members);
+        _reducedAt = _mostMembers > 1 && members < RedundantMembersMin ? _reducedAt ?? node.Time.GetTimestamp() : null;
+        var grace = _mostMembers < RedundantMembersMin ? GrowthPeriod : ReplacementPeriod;
         alerts.Set(
             NodeAlerts.RedundancyLow,
-            node.Runtime.IsLeading && _reducedAt is { } at && node.Time.GetElapsedTime(at) >= GracePeriod
+            node.Runtime.IsLeading && _reducedAt is { } at && node.Time.GetElapsedTime(at) >= grace
                 ? $"The cluster has only {members} of the {RedundantMembersMin} members that it needs to tolerate a "
                     + "node failure. Add a member: schedctl cluster add"
                 : null);

@@ -59,6 +59,9 @@ internal sealed class MetricsPipeline : IDisposable
         .AddMeter(MeterName, RaftMetrics.MeterName, "System.Runtime")
         .AddView(static instrument => instrument switch
         {
+            // .NET 10 declares these two gauges as counters. ProcessMetrics reports them instead.
+            ObservableCounter<long> { Name: ProcessMetrics.ThreadCount or ProcessMetrics.QueueLength } =>
+                MetricStreamConfiguration.Drop,
             Histogram<double> => new ExplicitBucketHistogramConfiguration
             {
                 Boundaries = [.. LatencyBounds],

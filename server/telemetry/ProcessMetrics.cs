@@ -11,6 +11,9 @@ namespace Sched.Server.Telemetry;
 /// </remarks>
 internal static class ProcessMetrics
 {
+    public const string ThreadCount = "dotnet.thread_pool.thread.count";
+    public const string QueueLength = "dotnet.thread_pool.queue.length";
+
     public static void AddTo(Meter meter)
     {
         meter.CreateObservableCounter("process.cpu.time", CpuTime, "s", "CPU time, by mode.");
@@ -19,6 +22,10 @@ internal static class ProcessMetrics
         meter.CreateObservableUpDownCounter(
             "process.unix.file_descriptor.count", static () => Read(static process => process.HandleCount),
             "{file_descriptor}", "Open files and sockets.");
+        meter.CreateObservableUpDownCounter(
+            ThreadCount, static () => ThreadPool.ThreadCount, "{thread}", "Threads in the thread pool.");
+        meter.CreateObservableUpDownCounter(
+            QueueLength, static () => ThreadPool.PendingWorkItemCount, "{work_item}", "Work waiting for a thread.");
         var startedAt = Read(static process => process.StartTime.ToUniversalTime());
         meter.CreateObservableGauge(
             "process.uptime", () => (TimeProvider.System.GetUtcNow().UtcDateTime - startedAt).TotalSeconds, "s",

@@ -10,17 +10,20 @@ namespace Sched.Tests.Simulation.Alerts;
 public sealed class RedundancyMonitorTests
 {
     /// <param name="configured">The number of members in the node's settings.</param>
-    /// <param name="members">The number of members at each check. Checks are five minutes apart.</param>
+    /// <param name="seconds">The time between two checks.</param>
+    /// <param name="members">The number of members at each check.</param>
     /// <param name="raised">Has an exclamation mark for each check after which the alert is raised.</param>
     [Theory]
-    [InlineData(1, "1111", "....")]
-    [InlineData(1, "122333", "......")]
-    [InlineData(3, "3223223", ".......")]
-    [InlineData(3, "322223", "...!!.")]
-    [InlineData(1, "132111", "....!!")]
-    [InlineData(3, "111", "..!")]
-    [InlineData(5, "54333", ".....")]
-    public void Fewer_than_three_members_for_ten_minutes_raise_the_alert(int configured, string members, string raised)
+    [InlineData(1, 300, "1111", "....")]
+    [InlineData(1, 300, "122333", "......")]
+    [InlineData(1, 300, "12223", "...!.")]
+    [InlineData(3, 10, "3223223", ".......")]
+    [InlineData(3, 10, "322223", "...!!.")]
+    [InlineData(1, 10, "132111", "....!!")]
+    [InlineData(3, 10, "111", "..!")]
+    [InlineData(5, 10, "54333", ".....")]
+    public void Fewer_than_three_members_raise_the_alert_after_a_grace_period(
+        int configured, int seconds, string members, string raised)
     {
         using var leader = new FaultFreeLeader();
         var (_, status, node, peers) = AlertingCluster.NewNode(
@@ -28,7 +31,7 @@ public sealed class RedundancyMonitorTests
         var monitor = new RedundancyMonitor(node, status.Alerts, peers);
         Assert.Equal(raised, string.Concat(members.Select(count =>
         {
-            leader.Rest(TimeSpan.FromMinutes(5));
+            leader.Rest(TimeSpan.FromSeconds(seconds));
             peers.Update([.. Enumerable.Range(1, count - '0').Select(i => peers.Members[0] with { Name = $"n{i}" })]);
             monitor.Check();
             return status.Alerts.IsRaised(NodeAlerts.RedundancyLow) ? '!' : '.';
