@@ -87,8 +87,9 @@ internal static class DevProcess
             RedirectStandardError = true,
         };
 
-        // Do not pass these variables to the node: debuggers and 'dotnet watch' use them to inject code.
-        string[] meantForUs = ["DOTNET_", "ASPNETCORE_", "CORECLR_"];
+        // Do not pass these variables to the node: debuggers and 'dotnet watch' use them to inject code, and
+        // the node would export telemetry under the application's service name.
+        string[] meantForUs = ["DOTNET_", "ASPNETCORE_", "CORECLR_", "OTEL_"];
         foreach (var name in start.Environment.Keys.Where(name =>
             meantForUs.Any(name.StartsWith) && !name.StartsWith("DOTNET_ROOT", StringComparison.Ordinal)).ToArray())
         {

@@ -8,7 +8,7 @@ using Sched.Tests.Integration.Raft;
 
 namespace Sched.Tests.Integration.Server;
 
-/// <summary>Receives traces and logs by OTLP over HTTP. The field numbers are those of the OTLP protocol.</summary>
+/// <summary>Receives traces, logs and metrics by OTLP over HTTP. The field numbers are those of the OTLP protocol.</summary>
 internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly ConcurrentQueue<(string Signal, ByteString Body)> _requests = new();
@@ -27,6 +27,9 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public IEnumerable<(string Node, string Message)> Logs =>
         Items("logs").Select(static item => (item.Node, Field(Field(item.Body, 5), 1).ToStringUtf8()));
+
+    public IEnumerable<(string Node, string Name)> Metrics =>
+        Items("metrics").Select(static item => (item.Node, Field(item.Body, 1).ToStringUtf8()));
 
     /// <summary>Creates a web application that will listen on a free loopback port.</summary>
     public static WebApplication NewApplication()
@@ -58,7 +61,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _web.DisposeAsync();
 
-    // A request contains resources, which contain scopes, which contain spans or log records.
+    // A request contains resources, which contain scopes, which contain spans, log records or metrics.
     private IEnumerable<(string Node, ByteString Body)> Items(string signal) =>
         from request in _requests
         where request.Signal == signal

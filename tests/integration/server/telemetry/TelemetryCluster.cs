@@ -20,6 +20,8 @@ public sealed class TelemetryCluster : IAsyncLifetime
             environment["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf";
             environment["OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"] = $"{Receiver.Address}/v1/traces";
             environment["OTEL_EXPORTER_OTLP_LOGS_ENDPOINT"] = $"{Receiver.Address}/v1/logs";
+            environment["OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"] = $"{Receiver.Address}/v1/metrics";
+            environment["OTEL_METRIC_EXPORT_INTERVAL"] = "2000";
             environment["OTEL_BSP_SCHEDULE_DELAY"] = environment["OTEL_BLRP_SCHEDULE_DELAY"] = "100";
         }
 

@@ -13,7 +13,7 @@ using Xunit;
 
 namespace Sched.Tests.Integration.Server;
 
-/// <summary>The traces and logs that nodes export by OTLP.</summary>
+/// <summary>The traces, logs and metrics that nodes export by OTLP.</summary>
 public sealed class TelemetryExportTests(TelemetryCluster cluster) : IClassFixture<TelemetryCluster>
 {
     private const string SubmitJob = "sched.v1.JobService/SubmitJob";
@@ -56,6 +56,21 @@ public sealed class TelemetryExportTests(TelemetryCluster cluster) : IClassFixtu
         var submit = await Receiver.SpanAsync(_trace, "submit ship");
         Assert.Equal((request.Id, submit.Id), (submit.ParentId, run.ParentId));
         await AssertForwardedAsync($"{SubmitJob}s", submit.Id, leader, follower);
+    }
+
+    [Fact]
+    public async Task Nodes_export_their_own_metrics_and_the_leader_adds_those_of_queues()
+    {
+        var (leader, follower) = await cluster.RolesAsync();
+        await follower.Api.SubmitAsync(new V1.JobSpec { Type = "mail" });
+
+        (string, string)[] expected =
+        [
+            (follower.Name, "rpc.server.call.duration"), (follower.Name, "sched.raft.fsync.duration"),
+            (follower.Name, "dotnet.gc.collections"), (leader.Name, "sched_jobs"),
+            (leader.Name, "sched_start_delay_seconds_bucket"),
+        ];
+        await Eventually.Holds(() => !expected.Except(Receiver.Metrics).Any(), "the metrics arrive");
     }
 
     [Fact]
