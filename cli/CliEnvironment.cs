@@ -69,11 +69,24 @@ internal sealed record CliEnvironment
         IsInputTerminal = !Console.IsInputRedirected,
         ReadSecret = SecretPrompt.Read,
         ForceStop = forceStop,
-        OwnNode = Environment.IsPrivilegedProcess && File.Exists(NodeSocketPath) ? NodeSocketPath : null,
+        OwnNode = FindOwnNode(),
 
         // An empty variable counts as not set.
         Variable = static name => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null,
     };
+
+    // In a container, schedctl inherits the variables that configure the node, and runs as the node's user.
+    private static string? FindOwnNode()
+    {
+        var socket = (Environment.GetEnvironmentVariable("SCHED_SOCKET"),
+            Environment.GetEnvironmentVariable("SCHED_DATA_DIR")) switch
+        {
+            ({ Length: > 0 } path, _) => path,
+            (_, { Length: > 0 } directory) => Path.Combine(directory, Path.GetFileName(NodeSocketPath)),
+            _ => Environment.IsPrivilegedProcess ? NodeSocketPath : null,
+        };
+        return File.Exists(socket) ? socket : null;
+    }
 
     // Some terminals report a width of 0.
     private static int WidthOfTerminal() => Console.WindowWidth > 0 ? Console.WindowWidth : WidthDefault;

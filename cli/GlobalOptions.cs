@@ -17,8 +17,8 @@ internal sealed class GlobalOptions
     public Option<string[]> Endpoint { get; } = new("--endpoint", "-e")
     {
         Description = "URL of a node. Can be repeated. "
-            + $"Default: SCHED_ENDPOINTS (comma-separated), then the stored login, then the local node (as root), "
-            + $"then {DefaultEndpoint}.",
+            + $"Default: SCHED_ENDPOINTS (comma-separated), then the stored login, then the local node (as root, or "
+            + $"in the node's container), then {DefaultEndpoint}.",
         HelpName = "http://HOST:PORT",
         Recursive = true,
         Arity = ArgumentArity.OneOrMore,

@@ -77,11 +77,20 @@ internal sealed class DashboardCommands(GlobalOptions globals, CliEnvironment en
 
             var login = await context.CallAsync(_ => IssuedToken.CreateAsync(hash => context.Tokens.CreateLoginAsync(
                 new() { Hash = hash, IsLink = true }, cancellationToken: stop)));
-            var link = login.IsNeeded ? $"{cluster.DashboardUrl}/login?link={login.Secret}" : cluster.DashboardUrl;
+            var url = UrlOf(cluster, context.Endpoints);
+            var link = login.IsNeeded ? $"{url}/login?link={login.Secret}" : url;
             context.Printer.Result(new JsonObject { ["link"] = link }, link);
         });
         return page;
     }
+
+    // Without a configured URL, a node reports its own address. A user who connects through a load balancer or a
+    // forwarded port may be unable to reach it, but the same port also serves the dashboard.
+    private static string UrlOf(V1.Cluster cluster, string[] endpoints) =>
+        endpoints is [var only] && only.StartsWith("https://", StringComparison.Ordinal)
+        && cluster.Members.Any(member => cluster.DashboardUrl == $"https://{member.ApiAddress}")
+            ? only.TrimEnd('/')
+            : cluster.DashboardUrl;
 
     private Command NewSettings()
     {

@@ -2,13 +2,14 @@ using System.CommandLine;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Sched.V1;
 
 namespace Sched.Cli.Access;
 
-/// <summary><c>token create|list|revoke</c>.</summary>
+/// <summary><c>token create|list|revoke|generate</c>.</summary>
 internal sealed class TokenCommands
 {
     private static readonly Column[] Columns =
@@ -60,8 +61,23 @@ internal sealed class TokenCommands
         var commands = new TokenCommands(globals, environment);
         return new Command("token", "Creates, lists and revokes API tokens.")
         {
-            commands.NewCreate(), commands.NewList(), commands.NewRevoke(),
+            commands.NewCreate(), commands.NewList(), commands.NewRevoke(), commands.NewGenerate(),
         };
+    }
+
+    private Command NewGenerate()
+    {
+        var generate = new Command(
+            "generate",
+            "Generates the first admin token of a new cluster, for schedd's --bootstrap-token-file. Works offline.");
+        generate.SetAction(parsed =>
+        {
+            using var context = new CommandContext(parsed, _globals, _environment);
+            var secret = IssuedToken.NewSecret();
+            context.Printer.Result(new JsonObject { ["secret"] = secret }, secret);
+            return ExitCodes.Ok;
+        });
+        return generate;
     }
 
     private Command NewCreate()

@@ -121,13 +121,23 @@ internal sealed class TrustOnFirstUse
     /// <summary>Creates the <c>cluster ca</c> command, which prints the cluster's CA certificate.</summary>
     public static Command NewPrint(GlobalOptions globals, CliEnvironment environment)
     {
+        var secretFile = new Option<string?>("--secret-file")
+        {
+            Description = "Derive the CA from the cluster secret in this file, without connecting to a node.",
+            HelpName = "FILE",
+        };
         var print = new Command(
             "ca",
             "Prints the cluster's CA certificate, for use with Python, Node, curl or a browser. The fingerprint goes "
-            + "to standard error.");
-        print.SetAction(globals, environment, async (context, _, stop) =>
+            + "to standard error.")
         {
-            var (authority, isTrusted) = await AskAsync(context.Endpoints, stop);
+            secretFile,
+        };
+        print.SetAction(globals, environment, async (context, parsed, stop) =>
+        {
+            var (authority, isTrusted) = parsed.GetValue(secretFile) is { } file
+                ? (Derive(InputFile.ReadText(environment, file, secretFile.Name), file), true)
+                : await AskAsync(context.Endpoints, stop);
             if (authority is null || !isTrusted)
             {
                 throw new UsageException(authority is null
@@ -141,6 +151,16 @@ internal sealed class TrustOnFirstUse
         });
         return print;
     }
+
+    private static string Derive(string text, string file) => string.Concat(
+        (SecretAuthority.ParseSecrets(text) ?? throw new UsageException(
+            $"--secret-file: {InputFile.NameOf(file)} must contain one or two secrets, one per line. Generate one "
+            + "with: schedctl cluster secret"))
+        .Select(static secret =>
+        {
+            using var authority = SecretAuthority.ForApi(secret);
+            return $"{authority.ExportCertificatePem()}\n";
+        }));
 
     // Fetches the CA from the first node that responds.
     private static async Task<(string? Authority, bool IsTrusted)> AskAsync(string[] endpoints, CancellationToken stop)
@@ -165,7 +185,7 @@ internal sealed class TrustOnFirstUse
     [SuppressMessage("Security", "CA5359", Justification = "Only the CA is read, and the user verifies it.")]
     private static async Task<(string? Authority, bool IsTrusted)> AskAsync(string endpoint, CancellationToken stop)
     {
-        var (isTrusted, names) = (false, "");
+        var (isTrusted, mismatch) = (false, (string?)null);
         using var http = new HttpClient(new SocketsHttpHandler
         {
             ConnectCallback = NodeSocket.ConnectorOf(endpoint),
@@ -174,7 +194,7 @@ internal sealed class TrustOnFirstUse
                 RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
                 {
                     isTrusted = NodeTrust.Trusts(certificate, chain, errors);
-                    names = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) ? NamesOf(certificate) : "";
+                    mismatch = NodeTrust.DescribeNameMismatch(certificate, errors);
                     return true;
                 },
             },
@@ -188,10 +208,9 @@ internal sealed class TrustOnFirstUse
         {
             var address = new Uri(new Uri(NodeSocket.AddressOf(endpoint)), NodeTrust.Path);
             using var answer = await http.GetAsync(address, stop);
-            if (names.Length > 0)
+            if (mismatch is not null)
             {
-                throw new UsageException($"The certificate of {endpoint} is for {names}. Use one of these names, or "
-                    + "start the node with --advertise-address.");
+                throw new UsageException($"{endpoint}: {mismatch}");
             }
 
             var authority = answer.IsSuccessStatusCode ? await answer.Content.ReadAsStringAsync(stop) : null;
@@ -212,10 +231,6 @@ internal sealed class TrustOnFirstUse
             throw new UsageException($"{endpoint} is unreachable: {e.Message}", e);
         }
     }
-
-    private static string NamesOf(X509Certificate? certificate) => string.Join(", ",
-        ((X509Certificate2)certificate!).Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(
-            static each => each.EnumerateDnsNames().Concat(each.EnumerateIPAddresses().Select(static ip => $"{ip}"))));
 
     // Appends the CA to the user's trust file, which may also hold the CAs of other clusters.
     private static void Store(CliEnvironment environment, string authority)

@@ -8,9 +8,6 @@ namespace Sched.Cli.Cluster;
 /// <summary><c>cluster status|secret</c>.</summary>
 internal static class ClusterCommands
 {
-    // The length of a cluster secret, as schedd expects it. The secret is printed as 64 hexadecimal digits.
-    private const int SecretBytes = 32;
-
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var mayStop = new Option<string?>("--ok-to-stop")
@@ -77,7 +74,7 @@ internal static class ClusterCommands
         secret.SetAction(parsed =>
         {
             using var context = new CommandContext(parsed, globals, environment);
-            var made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
+            var made = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes));
             context.Printer.Result(new JsonObject { ["secret"] = made }, made);
             return ExitCodes.Ok;
         });

@@ -58,6 +58,12 @@ public sealed record LeaderOptions
     /// <summary>Whether a new cluster requires API tokens.</summary>
     public bool NeedsTokens { get; init; }
 
+    /// <summary>
+    /// Creates the command that installs the first API token. It is committed together with the first entry of a new
+    /// cluster. If null, the cluster starts without a token.
+    /// </summary>
+    public Func<CreateToken>? FirstToken { get; init; }
+
     /// <summary>The ID that the members of a new cluster agreed on. If null, the leader generates one.</summary>
     public Func<Guid>? NewClusterId { get; init; }
 

@@ -337,7 +337,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             Command first = isBootstrapped ? new NewTerm() : NewGenesis();
             _clock.Bind(first is Genesis genesis ? genesis.EpochUnixMs : epochUnixMs, clockMs, rewinds);
             var outcome = await _lanes.ProposeAloneAsync(
-                _clock.NowMs(), isBootstrapped ? level : _options.LevelAtStart(), first);
+                _clock.NowMs(), isBootstrapped ? level : _options.LevelAtStart(),
+                !isBootstrapped && _options.FirstToken is { } token ? [first, token()] : [first]);
             if (outcome == ProposalOutcome.Applied && isBootstrapped)
             {
                 // Startup continues in TakeIn, which starts serving when the applied NewTerm entry arrives.

@@ -33,7 +33,7 @@ public sealed class PeerKeys
     /// </summary>
     public static PeerKeys FromSecrets(IReadOnlyList<byte[]> secrets, string nodeId)
     {
-        X509Certificate2Collection authorities = [.. secrets.Select(ClusterSecret.MakeAuthority)];
+        X509Certificate2Collection authorities = [.. secrets.Select(SecretAuthority.ForPeers)];
         var trust = NewTrust(authorities);
         trust.VerificationTime = ClusterSecret.CheckedAt;
         return new PeerKeys(

@@ -1,6 +1,8 @@
+using Grpc.Core;
 using Sched.Raft;
 using Sched.Server.Peers;
 using Sched.Server.Settings;
+using Sched.Wire.Api;
 
 namespace Sched.Server.Membership;
 
@@ -138,6 +140,18 @@ internal sealed class LeaderRoute : IDisposable
     /// <param name="left">The token from <see cref="Look"/>, which is cancelled when the route changes.</param>
     public async Task WaitUntilLeftAsync(CancellationToken left) => await Task.Delay(WaitTimeout, _node.Time, left)
         .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>Opens a separate connection to the leader. The caller disposes it.</summary>
+    public PeerLink Connect(PeerLink leader) => _peers.Connect(leader.Member);
+
+    /// <summary>
+    /// Copies the status and details of an error from the leader, dropping all other trailers. Returns null if the
+    /// error has no details, which means that it is a transport failure.
+    /// </summary>
+    public static RpcException? ErrorFromLeader(RpcException error) =>
+        error.Trailers.GetValueBytes(ErrorTrailer.Name) is { } details
+            ? new RpcException(error.Status, new Metadata { { ErrorTrailer.Name, details } })
+            : null;
 
     /// <summary>The no-leader error, with the most specific known cause.</summary>
     public ApiError NoLeader()

@@ -22,9 +22,13 @@ internal static partial class FilePermissions
         }
     }
 
-    /// <summary>Returns a warning if other users can access a directory, otherwise null.</summary>
+    /// <summary>
+    /// Returns a warning if other users can access a directory, otherwise null. A set-group-ID directory is shared on
+    /// purpose, as a Kubernetes volume is with <c>fsGroup</c>, and the node cannot change its mode.
+    /// </summary>
     public static string? Warn(string directory) =>
-        OperatingSystem.IsWindows() || (File.GetUnixFileMode(directory) & Others) == 0
+        OperatingSystem.IsWindows() || File.GetUnixFileMode(directory) is var mode
+            && ((mode & Others) == 0 || mode.HasFlag(UnixFileMode.SetGroup))
             ? null
             : $"Other users of this machine can read the jobs in '{directory}'. Run: chmod 700 {directory}";
 

@@ -1,5 +1,4 @@
 using System.Text;
-using Sched.Raft;
 
 namespace Sched.Server.Platform;
 
@@ -19,7 +18,8 @@ internal static class PrivateFile
     /// </summary>
     public static bool IsContent(string name) =>
         name.Contains("PRIVATE KEY", StringComparison.Ordinal)
-        || name.Split().Any(static word => word.Length >= ClusterSecret.Bytes && word.All(char.IsAsciiHexDigit));
+        || name.Split().Any(
+            static word => word.Length >= SecretAuthority.SecretBytes && word.All(char.IsAsciiHexDigit));
 
     /// <param name="setting">The setting that names the file.</param>
     /// <param name="path">The file.</param>

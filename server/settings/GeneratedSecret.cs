@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using Sched.Raft;
 using Sched.Store.Disk;
 
 namespace Sched.Server.Settings;
@@ -19,7 +18,7 @@ internal static class GeneratedSecret
         var path = PathIn(dataDirectory);
         if (!File.Exists(path))
         {
-            var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(ClusterSecret.Bytes));
+            var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes));
             CheckedFile.Replace(path, Encoding.ASCII.GetBytes($"{secret}\n"));
         }
     }

@@ -9,8 +9,6 @@ namespace Sched.Server.Settings;
 /// <summary>The peer authentication files: either the cluster secret, or a CA, certificate and key.</summary>
 internal sealed record NodeKeyFiles
 {
-    private const int SecretsMax = 2;
-
     public string? Secret { get; init; }
 
     /// <summary>The CA certificates that sign node certificates.</summary>
@@ -64,22 +62,10 @@ internal sealed record NodeKeyFiles
     /// <summary>Starts watching the files for changes.</summary>
     public FileChangeDetector Watch() => new([.. Named]);
 
-    /// <summary>Parses a secret file's contents; null if they are invalid.</summary>
-    public static byte[][]? ParseSecrets(string text)
-    {
-        var lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return lines.Length is 1 or SecretsMax && lines.All(IsSecret)
-            ? [.. lines.Select(Convert.FromHexString)]
-            : null;
-    }
-
     private static byte[][] ReadSecrets(string path) =>
-        ParseSecrets(PrivateFile.Read(SettingKeys.SecretFile, path)) ?? throw new InvalidDataException(
+        SecretAuthority.ParseSecrets(PrivateFile.Read(SettingKeys.SecretFile, path)) ?? throw new InvalidDataException(
             $"--{SettingKeys.SecretFile}: '{path}' must contain one or two secrets, one per line. "
             + "Generate one with: schedctl cluster secret");
-
-    private static bool IsSecret(string line) =>
-        line.Length == 2 * ClusterSecret.Bytes && line.All(char.IsAsciiHexDigit);
 
     private static X509Certificate2Collection ReadAuthorities(string path)
     {

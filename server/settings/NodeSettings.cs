@@ -57,6 +57,12 @@ internal sealed record NodeSettings
     /// <summary>Whether the node issues its own API certificate.</summary>
     public bool MakesCertificate { get; init; }
 
+    /// <summary>Further host names and IP addresses for the certificate that the node issues.</summary>
+    public IReadOnlyList<string> CertificateNames { get; init; } = [];
+
+    /// <summary>The SHA-256 of the first admin token of a cluster that this node bootstraps; null for none.</summary>
+    public byte[]? BootstrapTokenHash { get; init; }
+
     /// <summary>
     /// Whether a cluster bootstrapped by this node requires API tokens. After bootstrap, the cluster state is
     /// authoritative.

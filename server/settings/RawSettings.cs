@@ -93,7 +93,9 @@ internal sealed class RawSettings
             {
                 const StringSplitOptions Clean =
                     StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries;
-                _values[key.Name] = key.Name == SettingKeys.Member ? value.Split(',', Clean) : [value];
+                _values[key.Name] = key.Name is SettingKeys.Member or SettingKeys.TlsSan
+                    ? value.Split(',', Clean)
+                    : [value];
             }
         }
     }

@@ -99,6 +99,18 @@ internal static class SettingKeys
     /// <summary>The key must be unencrypted. Set both <c>--tls-cert</c> and <c>--tls-key</c>, or neither.</summary>
     public const string TlsKey = "tls-key";
 
+    /// <summary>
+    /// Use it for the name or address of a load balancer or a Kubernetes Service. In the file the value is a list; in
+    /// the environment variable, separate names with commas.
+    /// </summary>
+    public const string TlsSan = "tls-san";
+
+    /// <summary>
+    /// Create it with <c>schedctl token generate</c>, and use the same file on all nodes. The token is named
+    /// <c>bootstrap</c>. It is installed only when the cluster forms, so it stays revoked once you revoke it.
+    /// </summary>
+    public const string BootstrapTokenFile = "bootstrap-token-file";
+
     /// <summary>Register each certificate with <c>schedctl token create --certificate</c>.</summary>
     public const string ClientCertificates = "client-certificates";
 
@@ -192,12 +204,14 @@ internal static class SettingKeys
             + "behind a TLS proxy, because --http is unencrypted."),
         new(Member, MemberAddress.Form, null, "A cluster member. Repeat it for each member, including this node."),
         new(Bootstrap, "", null, "Bootstraps a new cluster from the given members. First start only."),
+        new(BootstrapTokenFile, "FILE", null, "File with the first admin token of a new cluster."),
         new(Join, "HOST:PEER-PORT", null, "A member of the cluster to join if the data directory is empty."),
         new(ClusterName, "NAME", "sched", "The cluster's name. Nodes of other clusters are rejected."),
         new(NoTokens, "", null, "Bootstraps a cluster without authentication, for demos and tests. Loopback only."),
         new(Socket, "PATH", "DATA/admin.sock", "A Unix socket for local administrators. It needs no API token."),
         new(TlsCert, "FILE", null, "Certificate (PEM) for the API listener."),
         new(TlsKey, "FILE", null, "Its private key (PEM)."),
+        new(TlsSan, "HOST", null, "Another name or IP address for the certificate that the node issues. Repeatable."),
         new(ClientCertificates, "", null, "Accepts client certificates in place of API tokens."),
         new(SecretFile, "FILE", null, "File with the cluster secret, which authenticates nodes to each other."),
         new(NodeCa, "FILE", null, "Instead of a secret: the CAs that sign node certificates (PEM)."),

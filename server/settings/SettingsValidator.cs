@@ -52,6 +52,8 @@ internal sealed class SettingsValidator(RawSettings raw)
             Join = Join(),
             ApiCertificate = makesCertificate ? CertificateFiles.SelfIssuedIn(data) : ApiCertificate(),
             MakesCertificate = makesCertificate,
+            CertificateNames = new AccessSettingsValidator(raw).CertificateNames(),
+            BootstrapTokenHash = new AccessSettingsValidator(raw).BootstrapTokenHash(),
             AsksForCertificates = raw.IsOn(SettingKeys.ClientCertificates),
             NeedsTokens = !raw.IsOn(SettingKeys.NoTokens),
             Socket = Path.GetFullPath(raw.Get(SettingKeys.Socket) is { Length: > 0 } path

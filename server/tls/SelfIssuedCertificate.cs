@@ -4,7 +4,6 @@ using System.Net.NetworkInformation;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Sched.Raft;
 using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Store.Disk;
@@ -58,7 +57,7 @@ internal sealed class SelfIssuedCertificate(string dataDirectory, NodeSettings s
         var now = time.GetUtcNow();
 
         // During secret rotation, clients need both CAs.
-        X509Certificate2[] authorities = [.. settings.NodeKeys.ReadSecrets().Select(ClusterSecret.MakeApiAuthority)];
+        X509Certificate2[] authorities = [.. settings.NodeKeys.ReadSecrets().Select(SecretAuthority.ForApi)];
         var authority = authorities[0];
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN=sched node {settings.Name}", key, HashAlgorithmName.SHA256);
@@ -87,7 +86,7 @@ internal sealed class SelfIssuedCertificate(string dataDirectory, NodeSettings s
     private static X509Extension NamesOf(NodeSettings settings)
     {
         var names = new SubjectAlternativeNameBuilder();
-        string[] hosts = [HostOf(settings.ApiAddress), Dns.GetHostName(), "localhost"];
+        string[] hosts = [HostOf(settings.ApiAddress), Dns.GetHostName(), "localhost", .. settings.CertificateNames];
         foreach (var host in hosts.Where(static host => !IPAddress.TryParse(host, out _)).Distinct())
         {
             names.AddDnsName(new IdnMapping().GetAscii(host));

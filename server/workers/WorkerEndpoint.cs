@@ -7,7 +7,7 @@ using Sched.Wire.Api;
 
 namespace Sched.Server.Workers;
 
-/// <summary>Serves worker streams on the leader. Other nodes redirect workers to the leader.</summary>
+/// <summary>Serves worker streams on the leader. Other nodes redirect or relay workers to it.</summary>
 internal sealed partial class WorkerEndpoint(
     Replica node, NodeStatus status, LeaderRoute route, OutputReplicator outputs, ILoggerFactory loggers)
     : StreamingWorkerService
@@ -23,6 +23,8 @@ internal sealed partial class WorkerEndpoint(
     // The open worker streams and the tasks that serve them. Used only on the scheduler.
     private readonly Dictionary<WorkerConnection, Task> _connections = [];
 
+    private readonly WorkerRelay _relay = new(route);
+
     /// <summary>The number of open worker streams. Any thread may read it.</summary>
     public int ConnectionCount => _connections.Count;
 
@@ -33,24 +35,19 @@ internal sealed partial class WorkerEndpoint(
         node.Scheduler.RunAsync(async () =>
         {
             var client = CallerHeaders.ClientOf(context.GetHttpContext());
-            var held = new MemoryReservation();
-            var connection = new WorkerConnection(
-                node, status, route, loggers, requests, responses, context,
-                bytes => held.TryHold(_pendingBytes, client, bytes));
             if (!_streams.TryTake(client, 1))
             {
                 throw ApiErrors.TooManyStreams(client, _streams.PerClient).ToException();
             }
 
-            var served = connection.ServeAsync();
-            _connections.Add(connection, served);
             try
             {
-                await served;
+                await (_relay.LeaderFor(context) is { } leader
+                    ? _relay.RunAsync(leader, requests, responses, context)
+                    : ServeAsync(client, requests, responses, context));
             }
             finally
             {
-                _connections.Remove(connection);
                 _streams.Return(client, 1);
             }
         });
@@ -61,6 +58,7 @@ internal sealed partial class WorkerEndpoint(
     /// </summary>
     public Task<int> StopAsync() => node.Scheduler.RunAsync(async () =>
     {
+        _relay.Stop();
         var served = _connections.Values.ToArray();
         foreach (var connection in _connections.Keys.ToArray())
         {
@@ -70,4 +68,24 @@ internal sealed partial class WorkerEndpoint(
         await Task.WhenAny(Task.WhenAll(served), Task.Delay(ResponseTimeout, node.Time));
         return served.Length;
     });
+
+    private async Task ServeAsync(
+        string client, IAsyncStreamReader<WorkerMessage> requests,
+        IServerStreamWriter<Action<ProtobufOutput>> responses, ServerCallContext context)
+    {
+        var held = new MemoryReservation();
+        var connection = new WorkerConnection(
+            node, status, route, loggers, requests, responses, context,
+            bytes => held.TryHold(_pendingBytes, client, bytes));
+        var served = connection.ServeAsync();
+        _connections.Add(connection, served);
+        try
+        {
+            await served;
+        }
+        finally
+        {
+            _connections.Remove(connection);
+        }
+    }
 }

@@ -24,6 +24,11 @@ public sealed record IssuedToken(Token Token, string Secret)
     {
         var secret = RandomNumberGenerator.GetBytes(SecretBytes);
         var token = await create(UnsafeByteOperations.UnsafeWrap(SHA256.HashData(secret)));
-        return new IssuedToken(token, SecretPrefix + Base64Url.EncodeToString(secret));
+        return new IssuedToken(token, TextOf(secret));
     }
+
+    /// <summary>Generates a secret that no cluster knows yet, for a node's <c>--bootstrap-token-file</c>.</summary>
+    public static string NewSecret() => TextOf(RandomNumberGenerator.GetBytes(SecretBytes));
+
+    private static string TextOf(byte[] secret) => SecretPrefix + Base64Url.EncodeToString(secret);
 }

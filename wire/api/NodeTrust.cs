@@ -37,6 +37,23 @@ public static class NodeTrust
             && IsSignedBy(node, chain, ReadAuthorities());
     }
 
+    /// <summary>
+    /// Returns a message with the certificate's names and the fix if it is not for the host that the client connected
+    /// to; otherwise null.
+    /// </summary>
+    public static string? DescribeNameMismatch(X509Certificate? certificate, SslPolicyErrors errors)
+    {
+        if (!errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch) || certificate is not X509Certificate2 node)
+        {
+            return null;
+        }
+
+        var names = node.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(
+            static each => each.EnumerateDnsNames().Concat(each.EnumerateIPAddresses().Select(static ip => $"{ip}")));
+        return $"The node's certificate is not for this host name, but for {string.Join(", ", names)}. Use one of "
+            + "these names, or add the host name to the nodes' --tls-san setting.";
+    }
+
     private static bool IsSignedBy(X509Certificate2 node, X509Chain? chain, X509Certificate2Collection authorities)
     {
         using var own = new X509Chain();

@@ -130,12 +130,12 @@ internal sealed partial class ProposalLanes : IDisposable
 
     public Task<AppliedCommand> ProposeAsync(Command command) => ProposeAsync(EntryHeader.LeaderName, command);
 
-    /// <summary>Proposes one command in a log entry of its own, bypassing all queued commands.</summary>
-    public async Task<ProposalOutcome> ProposeAloneAsync(long nowMs, int level, Command command)
+    /// <summary>Proposes commands in a log entry of their own, bypassing all queued commands.</summary>
+    public async Task<ProposalOutcome> ProposeAloneAsync(long nowMs, int level, Command[] commands)
     {
         var entry = new PendingEntry(_term, nowMs, new EntryWriter());
         entry.Writer.Begin(_term, nowMs, level, _clock.Rewinds);
-        entry.Add(Own(command));
+        Array.ForEach(commands, command => entry.Add(Own(command)));
         return await ProposeAsync(entry);
     }
 

@@ -113,7 +113,7 @@ internal static class SetupCommand
     {
         var isThere = File.Exists(options.SecretFile);
         var secrets = isThere ? new NodeKeyFiles { Secret = options.SecretFile }.ReadSecrets()
-            : member is null ? [RandomNumberGenerator.GetBytes(ClusterSecret.Bytes)]
+            : member is null ? [RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes)]
             : Ask(options, terminal);
         if (member is not null)
         {
@@ -136,8 +136,8 @@ internal static class SetupCommand
 
         var text = terminal.HasPerson ? terminal.ReadHidden() : terminal.Input.ReadToEnd();
         terminal.Error.Write(terminal.HasPerson ? "\n" : "");
-        return NodeKeyFiles.ParseSecrets(text) ?? throw new InvalidDataException(
-            $"That is not a cluster secret, which has {2 * ClusterSecret.Bytes} hexadecimal digits. Run the "
+        return SecretAuthority.ParseSecrets(text) ?? throw new InvalidDataException(
+            $"That is not a cluster secret, which has {2 * SecretAuthority.SecretBytes} hexadecimal digits. Run the "
             + $"command again, and paste the line from /etc/sched/secret on {options.Join}.");
     }
 

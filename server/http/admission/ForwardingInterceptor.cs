@@ -30,9 +30,6 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
     private const string OldStateHeader = "sched-allow-stale";
     private const string StateAgeHeader = "sched-state-age-ms";
 
-    // The response header with the leader's address, read by the SDK's Connections class.
-    private const string LeaderHeader = "sched-leader";
-
     private const string Alerts = "/sched.v1.AlertService/ListAlerts";
 
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(5);
@@ -140,7 +137,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
                 await route.WaitUntilLeftAsync(left);
             }
 
-            throw LeaderError(e) ?? LostOnTheWay(context.Method).ToException();
+            throw LeaderRoute.ErrorFromLeader(e) ?? LostOnTheWay(context.Method).ToException();
         }
         finally
         {
@@ -177,18 +174,8 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
     {
         if (leader.Report is { ApiAddress.Length: > 0 } report)
         {
-            context.GetHttpContext().Response.Headers[LeaderHeader] = report.ApiAddress;
+            context.GetHttpContext().Response.Headers[NodeHeaders.Leader] = report.ApiAddress;
         }
-    }
-
-    // Copies the leader's error status and details, dropping all other trailers. Returns null if the error has no
-    // details, which means that it is a transport failure.
-    private static RpcException? LeaderError(RpcException error)
-    {
-        var details = error.Trailers.GetValueBytes(ErrorTrailer.Name);
-        return details is null
-            ? null
-            : new RpcException(error.Status, new Metadata { { ErrorTrailer.Name, details } });
     }
 
     private static ApiError LostOnTheWay(string method) =>

@@ -200,7 +200,7 @@ public sealed class PeerTransportTests
     {
         await using var cluster = await StartAsync();
         var (node, member) = (cluster.Followers.First(), cluster.Followers.Last());
-        using var authority = ClusterSecret.MakeAuthority(_secret);
+        using var authority = SecretAuthority.ForPeers(_secret);
         using var old = CertificateOf(authority, member.NodeId, 1970, 2021);
         var keys = TlsOf(old, authority);
 
@@ -212,7 +212,7 @@ public sealed class PeerTransportTests
     [Fact]
     public async Task Nodes_can_use_certificates_from_an_external_CA()
     {
-        using var authority = ClusterSecret.MakeAuthority(NewSecret());
+        using var authority = SecretAuthority.ForPeers(NewSecret());
         await using var cluster = TestCluster.Create();
         foreach (var node in cluster.Nodes)
         {
@@ -232,7 +232,7 @@ public sealed class PeerTransportTests
         Assert.Empty(await AskAsync(target, keys, Greeting(member)));
     }
 
-    private static byte[] NewSecret() => RandomNumberGenerator.GetBytes(ClusterSecret.Bytes);
+    private static byte[] NewSecret() => RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes);
 
     private static PeerTls TlsOf(byte[] secret, string nodeId) =>
         new(PeerKeys.FromSecrets([secret], nodeId), TimeProvider.System);

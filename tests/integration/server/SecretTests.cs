@@ -114,7 +114,7 @@ public sealed class SecretTests
     public async Task Custom_certificates_can_replace_the_secret()
     {
         using var cluster = new ScheddCluster(3);
-        using var authority = ClusterSecret.MakeAuthority(RandomNumberGenerator.GetBytes(ClusterSecret.Bytes));
+        using var authority = SecretAuthority.ForPeers(RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes));
         var ca = cluster.PathOf("ca.pem");
         await File.WriteAllTextAsync(ca, authority.ExportCertificatePem(), TestContext.Current.CancellationToken);
 

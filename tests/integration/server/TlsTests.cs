@@ -181,7 +181,8 @@ public sealed class TlsTests
         var port = node.Address[(node.Address.LastIndexOf(':') + 1)..];
         var (home, socket) = (cluster.PathOf("home"), Path.Combine(node.Directory, "admin.sock"));
         var (address, secret) = ($"https://127.0.0.1:{port}", "");
-        using var schedd = ScheddProcess.Start(Tokens, [.. node.Identity, "--api", $"0.0.0.0:{port}", "--bootstrap"]);
+        using var schedd = ScheddProcess.Start(
+            Tokens, [.. node.Identity, "--api", $"0.0.0.0:{port}", "--bootstrap", "--tls-san", "127.0.0.8"]);
         await schedd.LogsAsync(LogEvent.Leading);
         await RunAsync("--socket", socket, "token", "create", "anna", "--role", "admin");
         var authority = await RunAsync("--socket", socket, "cluster", "ca");
@@ -196,6 +197,11 @@ public sealed class TlsTests
         Assert.Contains("anna", (await RunAsync("whoami")).Out, StringComparison.Ordinal);
         var stored = Path.Combine(home, "sched", "ca.pem");
         Assert.Equal(authority.Out, await File.ReadAllTextAsync(stored, TestContext.Current.CancellationToken));
+
+        // The dashboard link has the address that the user connects to, as with a load balancer or a forwarded port.
+        var (added, missing) = ($"https://127.0.0.8:{port}", $"https://127.0.0.9:{port}");
+        Assert.StartsWith($"{added}/login?", (await RunAsync("dashboard", "-e", added)).Out, StringComparison.Ordinal);
+        MessageAssert.Has((await RunAsync("whoami", "-e", missing)).Error, "127.0.0.8", "--tls-san");
 
         async Task<ProcessResult> RunAsync(params string[] words)
         {

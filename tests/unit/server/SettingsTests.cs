@@ -37,6 +37,34 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public void Certificate_names_are_a_list()
+    {
+        var settings = Check(Good, out var faults, ("SCHED_TLS_SAN", "sched.shop.svc, *.example.org,10.0.0.9"));
+
+        Assert.Empty(faults);
+        Assert.Equal(["sched.shop.svc", "*.example.org", "10.0.0.9"], settings!.CertificateNames);
+    }
+
+    [Theory]
+    [InlineData("--tls-san", "https://sched.example.org")]
+    [InlineData("--tls-san", "sched.example.org:7070")]
+    [InlineData("--bootstrap-token-file", "no-such-file")]
+    public void An_unusable_access_setting_is_rejected(string flag, string value)
+    {
+        Assert.Null(Check([.. Good, flag, value], out var faults));
+        Assert.Contains($"{flag}: '{value}'", Assert.Single(faults), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_token_in_place_of_its_file_is_not_printed()
+    {
+        var token = V1.IssuedToken.NewSecret();
+
+        Assert.Null(Check([.. Good, "--bootstrap-token-file", token], out var faults));
+        Assert.DoesNotContain(token, Assert.Single(faults), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_directory_is_enough_for_a_single_node()
     {
         var settings = Check(["--data-dir", "data", "--bootstrap"], out var faults);

@@ -60,7 +60,8 @@ internal sealed class ScheddNode : NodeLocation, IDisposable
     /// <summary>Opens a channel without automatic retries, so that the test sees every response.</summary>
     public static GrpcChannel Open(string address, SocketsHttpHandler handler)
     {
-        handler.ConnectTimeout = TimeSpan.FromSeconds(2);
+        // A new node's first TLS handshake can take seconds on a busy machine.
+        handler.ConnectTimeout = TimeSpan.FromSeconds(address.StartsWith("https", StringComparison.Ordinal) ? 20 : 2);
         handler.EnableMultipleHttp2Connections = true;
         return GrpcChannel.ForAddress(address, new GrpcChannelOptions
         {

@@ -8,7 +8,7 @@ using Sched.Tests.Integration.Raft;
 
 namespace Sched.Tests.Integration.Server;
 
-/// <summary>Receives traces, logs and metrics by OTLP over HTTP. The field numbers are those of the OTLP protocol.</summary>
+/// <summary>Receives traces, logs and metrics by OTLP over HTTP. The field numbers are the protocol's.</summary>
 internal sealed class OtlpReceiver : IAsyncDisposable
 {
     private readonly ConcurrentQueue<(string Signal, ByteString Body)> _requests = new();

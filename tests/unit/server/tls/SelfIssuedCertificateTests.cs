@@ -18,9 +18,37 @@ public sealed class SelfIssuedCertificateTests : IDisposable
     public void A_second_secret_adds_its_CA_before_any_node_uses_it()
     {
         var secrets = Path.Combine(_directory, "secret");
+        var own = NewIssuer();
+        own.Make();
+        Assert.Single(ReadAuthorities());
+
+        Write(secrets, $"{new string('1', 64)}\n{new string('2', 64)}");
+        using (var present = CertificateFiles.SelfIssuedIn(_directory).Load())
+        {
+            own.Renew(present);
+        }
+
+        Assert.Equal(2, ReadAuthorities().Count);
+    }
+
+    [Fact]
+    public void The_certificate_has_the_additional_names()
+    {
+        NewIssuer("sched.shop.svc", "*.example.org", "192.0.2.9").Make();
+
+        using var certificate = CertificateFiles.SelfIssuedIn(_directory).Load();
+        Assert.All(
+            ["10.0.0.1", "localhost", "sched.shop.svc", "jobs.example.org", "192.0.2.9"],
+            name => Assert.True(certificate.MatchesHostname(name)));
+        Assert.False(certificate.MatchesHostname("sched.bank.svc"));
+    }
+
+    private SelfIssuedCertificate NewIssuer(params string[] names)
+    {
+        var secrets = Path.Combine(_directory, "secret");
         Write(secrets, new string('1', 64));
         var at = IPEndPoint.Parse("10.0.0.1:7070");
-        var own = new SelfIssuedCertificate(_directory, new NodeSettings
+        var settings = new NodeSettings
         {
             Name = "n1",
             NeedsTokens = true,
@@ -32,17 +60,9 @@ public sealed class SelfIssuedCertificateTests : IDisposable
             Peer = at,
             Members = [new MemberAddress("n1", at, at)],
             NodeKeys = new NodeKeyFiles { Secret = secrets },
-        }, new FakeTimeProvider());
-        own.Make();
-        Assert.Single(ReadAuthorities());
-
-        Write(secrets, $"{new string('1', 64)}\n{new string('2', 64)}");
-        using (var present = CertificateFiles.SelfIssuedIn(_directory).Load())
-        {
-            own.Renew(present);
-        }
-
-        Assert.Equal(2, ReadAuthorities().Count);
+            CertificateNames = names,
+        };
+        return new SelfIssuedCertificate(_directory, settings, new FakeTimeProvider());
     }
 
     private static void Write(string path, string text)

@@ -11,8 +11,6 @@ namespace Sched.Sdk.Internal;
 /// </summary>
 internal sealed class Connections : IDisposable
 {
-    private const string LeaderHeader = "sched-leader";
-
     private readonly Dictionary<string, CallInvoker> _invokers = new(StringComparer.Ordinal);
     private readonly List<GrpcChannel> _channels = [];
     private readonly IReadOnlyList<string> _endpoints;
@@ -40,6 +38,9 @@ internal sealed class Connections : IDisposable
 
     /// <summary>The endpoint for the next attempt.</summary>
     public string Current => _hint ?? _endpoints[_position];
+
+    /// <summary>Whether <see cref="Current"/> is a leader's address that is not among the endpoints.</summary>
+    public bool IsFollowingHint => _hint is not null;
 
     private string Scheme => new Uri(_endpoints[_position]).Scheme;
 
@@ -85,7 +86,7 @@ internal sealed class Connections : IDisposable
     /// </summary>
     public void Learn(Metadata headers)
     {
-        if (headers.GetValue(LeaderHeader) is { } leader
+        if (headers.GetValue(NodeHeaders.Leader) is { } leader
             && !string.Equals(TryRead(leader, Scheme), _failedHint, StringComparison.Ordinal))
         {
             Follow(leader);
@@ -151,7 +152,9 @@ internal sealed class Connections : IDisposable
             SslOptions = new SslClientAuthenticationOptions
             {
                 RemoteCertificateValidationCallback = static (_, node, chain, errors) =>
-                    NodeTrust.Trusts(node, chain, errors),
+                    NodeTrust.DescribeNameMismatch(node, errors) is { } mismatch
+                        ? throw new NameMismatchException(mismatch)
+                        : NodeTrust.Trusts(node, chain, errors),
             },
             ConnectCallback = NodeSocket.ConnectorOf(endpoint),
             KeepAlivePingDelay = TimeSpan.FromSeconds(2),

@@ -20,7 +20,7 @@ internal static partial class Errors
         var message = error.Status.Detail.Length == 0 ? error.StatusCode.ToString() : error.Status.Detail;
         var hint = TransportHint.Of(error.Status.DebugException, endpoint);
         return new SchedException(
-            CodeOf(error), "", $"{endpoint}: {CauseOf(error) ?? message}{hint}", null, error);
+            CodeOf(error), "", $"{endpoint}: {CauseOf(error) ?? message + hint}", null, error);
     }
 
     /// <summary>True if no process listens at the node's address.</summary>
@@ -29,6 +29,10 @@ internal static partial class Errors
         || (error.InnerException as RpcException)?.Status.DebugException?.GetBaseException()
             is SocketException { SocketErrorCode: SocketError.ConnectionRefused };
 
+    /// <summary>True if the node's certificate is not for the host in the endpoint.</summary>
+    public static bool IsNameMismatch(SchedException error) =>
+        (error.InnerException as RpcException)?.Status.DebugException?.GetBaseException() is NameMismatchException;
+
     /// <summary>
     /// True if the request certainly had no effect, because it did not reach a leader or was rejected before being
     /// processed.
@@ -36,7 +40,16 @@ internal static partial class Errors
     public static bool IsCertainlyNotDone(SchedException error) =>
         error.Reason is ErrorReasons.NoLeader or ErrorReasons.NotLeader
             or ErrorReasons.Overloaded or ErrorReasons.DiskHung
-        || IsConnectionRefused(error);
+        || IsConnectionRefused(error) || IsNeverConnected(error);
+
+    // The address of a leader that is behind a load balancer may not resolve, or may not answer.
+    private static bool IsNeverConnected(SchedException error) =>
+        (error.InnerException as RpcException)?.Status.DebugException is TimeoutException
+            or SocketException
+            or HttpRequestException
+            {
+                HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
+            };
 
     /// <summary>Converts the error of a call, or of one item in a multi-item request.</summary>
     public static SchedException From(V1.ItemError error, Exception? cause = null)
@@ -65,10 +78,15 @@ internal static partial class Errors
                 ? ErrorCode.Unavailable
                 : (ErrorCode)error.StatusCode;
 
-    // Returns the underlying socket error, such as "Connection refused", or null. It is more useful than gRPC's own
+    // Returns the underlying error, such as "Connection refused", or null. It is more useful than gRPC's own
     // message, which only reports a failed subchannel.
     private static string? CauseOf(RpcException error) =>
-        error.Status.DebugException?.GetBaseException() is SocketException cause ? $"{cause.Message}." : null;
+        error.Status.DebugException?.GetBaseException() switch
+        {
+            SocketException cause => $"{cause.Message}.",
+            NameMismatchException mismatch => mismatch.Message,
+            _ => null,
+        };
 
     // Matches a field path prefix such as "jobs[3].". The index refers to a request that the SDK built, so it means
     // nothing to the caller.

@@ -80,7 +80,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                 // Keep an earlier error from a node that responded, because it is more informative than a refused
                 // connection.
                 failure = failure is { Reason.Length: > 0 } && Errors.IsConnectionRefused(error) ? failure : error;
-                isRejected &= Errors.IsConnectionRefused(error);
+                isRejected &= Errors.IsConnectionRefused(error) || Errors.IsNameMismatch(error);
             }
 
             if (isRejected && _time.GetElapsedTime(begun) >= options.ConnectTimeout)

@@ -28,6 +28,10 @@ internal sealed partial class WorkerLoop : IDisposable
     private long _helloAt;
     private int _hintsInARow;
 
+    // The leader's address that the worker is trying, until it has connected there.
+    private string? _hintedLeader;
+    private string? _unreachableLeader;
+
     // True from when a disconnect is logged until the worker reconnects, so that each outage is logged only once.
     private bool _isSearching;
     private bool _hasServed;
@@ -87,7 +91,7 @@ internal sealed partial class WorkerLoop : IDisposable
     private async Task<SchedException?> ServeAsync()
     {
         using var stream = new WorkerStream(
-            _connections.Current, _connections.CurrentInvoker, _executor, NextMessage);
+            _connections.Current, _connections.CurrentInvoker, _executor, NextMessage, _unreachableLeader);
         _stream = stream;
         _isHelloDue = true;
         stream.Wake();
@@ -103,6 +107,7 @@ internal sealed partial class WorkerLoop : IDisposable
         }
         finally
         {
+            _hintedLeader = stream.IsOpen ? null : _hintedLeader;
             _stream = null;
             _session?.ForgetUnacknowledged();
             _leases.Disconnected();
@@ -121,12 +126,20 @@ internal sealed partial class WorkerLoop : IDisposable
             throw failure;
         }
 
+        // An error with a reason comes from a node, so that node is reachable.
+        if (_hintedLeader is not null && failure is null or { Reason.Length: 0 })
+        {
+            _unreachableLeader = _hintedLeader;
+        }
+
+        _hintedLeader = null;
         if (failure is not null
             && failure.Metadata.TryGetValue("leader", out var leader)
             && leader.Length > 0
             && _connections.Follow(leader)
             && ++_hintsInARow <= HintsInARowMax)
         {
+            _hintedLeader = _connections.IsFollowingHint ? leader : null;
             return;
         }
 

@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Sched.Wire.Api;
 
 namespace Sched.Sdk.Internal;
 
@@ -20,14 +21,18 @@ internal sealed class WorkerStream : IDisposable
     private bool _isWriting;
 
     /// <param name="next">Returns the next message to write; null if there is none.</param>
-    public WorkerStream(string endpoint, CallInvoker invoker, SerialExecutor executor, Func<OutgoingMessage?> next)
+    /// <param name="unreachableLeader">See <see cref="NodeHeaders.UnreachableLeader"/>; null if there is none.</param>
+    public WorkerStream(
+        string endpoint, CallInvoker invoker, SerialExecutor executor, Func<OutgoingMessage?> next,
+        string? unreachableLeader)
     {
         _endpoint = endpoint;
         _executor = executor;
         _next = next;
         Closed = _closed.Token;
+        Metadata? headers = unreachableLeader is null ? null : [new(NodeHeaders.UnreachableLeader, unreachableLeader)];
         _call = new V1.WorkerService.WorkerServiceClient(invoker)
-            .Work(new CallOptions(cancellationToken: _closed.Token));
+            .Work(new CallOptions(headers, cancellationToken: _closed.Token));
     }
 
     /// <summary>Cancelled when the stream ends.</summary>

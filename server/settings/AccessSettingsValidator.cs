@@ -1,0 +1,64 @@
+using Sched.Server.Platform;
+
+namespace Sched.Server.Settings;
+
+/// <summary>Validates the settings that let clients in without a login on a node.</summary>
+internal sealed class AccessSettingsValidator(RawSettings raw)
+{
+    public IReadOnlyList<string> CertificateNames()
+    {
+        var names = raw.GetAll(SettingKeys.TlsSan);
+        foreach (var name in names.Where(static name => !IsHost(name)))
+        {
+            raw.Errors.Add($"--{SettingKeys.TlsSan}: '{name}' is not a host name or an IP address. Omit the scheme and "
+                + "the port.");
+        }
+
+        if (names.Count > 0 && raw.Get(SettingKeys.TlsCert) is not null)
+        {
+            raw.Errors.Add($"--{SettingKeys.TlsSan} cannot add names to the certificate in --{SettingKeys.TlsCert}. "
+                + "Use only one of them.");
+        }
+
+        return names;
+    }
+
+    /// <summary>Returns null if there is no token to install.</summary>
+    public byte[]? BootstrapTokenHash()
+    {
+        const string Key = SettingKeys.BootstrapTokenFile;
+        if (raw.Get(Key) is not { Length: > 0 } path)
+        {
+            return null;
+        }
+
+        // Never print the value: it may be the token instead of a file name.
+        if (Secret.TryHash($"Bearer {path}", out _) is null || raw.IsOn(SettingKeys.NoTokens))
+        {
+            raw.Errors.Add(raw.IsOn(SettingKeys.NoTokens)
+                ? $"--{Key} has no effect with --{SettingKeys.NoTokens}. Use only one of them."
+                : $"--{Key} {PrivateFile.NameWanted}");
+            return null;
+        }
+
+        try
+        {
+            if (Secret.TryHash($"Bearer {PrivateFile.Read(Key, path)}", out var hash) is null)
+            {
+                return hash;
+            }
+
+            raw.Errors.Add($"--{Key}: '{path}' does not contain an API token. Generate one: schedctl token generate");
+        }
+        catch (InvalidDataException e)
+        {
+            raw.Errors.Add(e.Message);
+        }
+
+        return null;
+    }
+
+    private static bool IsHost(string name) =>
+        Uri.CheckHostName(name.StartsWith("*.", StringComparison.Ordinal) ? name[2..] : name)
+            != UriHostNameType.Unknown;
+}
