@@ -126,6 +126,12 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedctl namespace put billing --max-jobs 2M --max-bytes 10GB --max-submits 500
               schedctl namespace put billing --max-jobs none
             """,
+        ["worker kubernetes"] = """
+              schedctl worker kubernetes --allow-namespace reports --allow-service-account reports/default
+
+            The worker uses its pod's service account, or the file in KUBECONFIG. When it stops, its Kubernetes Jobs
+            keep running, and the next worker adopts them.
+            """,
         ["worker list"] = """
               schedctl worker list web1
               schedctl worker list --queue mail

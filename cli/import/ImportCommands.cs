@@ -82,7 +82,15 @@ internal static class ImportCommands
     {
         var (file, zone, modern) = (NewFile(), NewZone(), NewModern());
         var cluster = NewName("--cluster", "Name of the Kubernetes cluster. Needed if you import from several.");
-        var command = new Command("kubernetes", "Converts Kubernetes CronJobs.") { file, cluster, zone, modern };
+        var asCommands = new Option<bool>("--as-commands")
+        {
+            Description = "Keep only each container's command, for a shell worker. Default: keep the whole Job "
+                + "template, for 'schedctl worker kubernetes'.",
+        };
+        var command = new Command("kubernetes", "Converts Kubernetes CronJobs.")
+        {
+            file, cluster, zone, modern, asCommands,
+        };
         command.SetAction(parsed => Run(
             environment,
             parsed.GetValue(file)!,
@@ -92,6 +100,7 @@ internal static class ImportCommands
                 Host = parsed.GetValue(cluster) ?? "",
                 Zone = KnownZone(parsed.GetValue(zone)),
                 IsModern = parsed.GetValue(modern),
+                AsCommands = parsed.GetValue(asCommands),
             },
             KubernetesReader.Read));
         return command;

@@ -22,6 +22,9 @@ internal sealed record ImportOptions
     /// <summary>Whether to use Sched's default policies instead of the source's.</summary>
     public bool IsModern { get; init; }
 
+    /// <summary>Whether CronJobs become commands for a shell worker instead of Kubernetes Jobs.</summary>
+    public bool AsCommands { get; init; }
+
     /// <summary>True for a system crontab, whose entries name a user.</summary>
     public bool IsSystem { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Sched.Cli.Schedules;
+using Sched.Cli.Workers;
 
 namespace Sched.Cli.Import;
 
@@ -60,7 +61,12 @@ internal static class ImportWriter
         }
 
         yaml.Line(2, "job:");
-        yaml.Line(3, "type: command");
+        WriteJob(schedule, yaml);
+    }
+
+    private static void WriteJob(ImportedSchedule schedule, YamlWriter yaml)
+    {
+        Write(yaml, 3, "type", schedule.Template is null ? CommandJob.Type : JobTemplate.Type);
         Write(yaml, 3, "queue", schedule.Queue);
         if (schedule.Command.Count > 0)
         {
@@ -97,6 +103,11 @@ internal static class ImportWriter
 
         Write(yaml, 3, "run_timeout", DurationFormat.Of(schedule.RunTimeout));
         Write(yaml, 3, "start_deadline", DurationFormat.Of(schedule.StartDeadline));
+        if (schedule.Template is { } template)
+        {
+            Write(yaml, 3, "content_type", JobTemplate.ContentType);
+            yaml.Entry(3, "payload", template.Json);
+        }
     }
 
     private static string List(IReadOnlyList<string> texts) =>

@@ -36,6 +36,9 @@ internal sealed record ImportedSchedule
     /// <summary>A program and its arguments.</summary>
     public IReadOnlyList<string> Command { get; init; } = [];
 
+    /// <summary>The Kubernetes Job to run; null for a command.</summary>
+    public ImportedTemplate? Template { get; init; }
+
     public string Shell { get; init; } = "";
 
     public string User { get; init; } = "";

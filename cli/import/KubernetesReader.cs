@@ -1,4 +1,5 @@
 using Sched.Cli.Schedules;
+using Sched.Cli.Workers;
 
 namespace Sched.Cli.Import;
 
@@ -9,9 +10,6 @@ namespace Sched.Cli.Import;
 /// </summary>
 internal sealed class KubernetesReader(ImportOptions options)
 {
-    // The default backoffLimit (number of retries) of a Kubernetes Job.
-    private const long BackoffLimit = 6;
-
     private static readonly TimeSpan WindowMax = TimeSpan.FromDays(365);
 
     private static readonly TimeSpan RunTimeoutMax = TimeSpan.FromDays(7);
@@ -47,7 +45,7 @@ internal sealed class KubernetesReader(ImportOptions options)
                 + "as --timezone Etc/UTC.");
         }
 
-        List<string> notes = [];
+        List<string> notes = [.. reader.WorkerNotes()];
         if (options.Host.Length == 0)
         {
             notes.Add(
@@ -120,16 +118,56 @@ internal sealed class KubernetesReader(ImportOptions options)
         var spec = map.Map("spec") ?? throw new RejectedEntryException("it has no spec.");
         var schedule = spec.Text("schedule") ?? throw new RejectedEntryException("it has no schedule.");
         var (cron, every, zoneInText) = KubernetesPattern.Convert(schedule, differences);
-        var job = spec.Map("jobTemplate")?.Map("spec") ?? throw new RejectedEntryException("it has no jobTemplate.");
+        var template = spec.Map("jobTemplate");
+        var job = template?.Map("spec") ?? throw new RejectedEntryException("it has no jobTemplate.");
+        Lost("CronJob", spec, KnownSpecKeys, differences);
+        var zone = ZoneOf(spec.Text("timeZone") ?? zoneInText, map.Line);
+        if (cron.Length > 0 && zone.Length > 0 && !options.IsModern)
+        {
+            differences.AddRange(PatternTimes.ClockChanges(cron, zone));
+        }
+
+        var imported = new ImportedSchedule
+        {
+            Name = options.Host.Length > 0 ? $"{options.Host}-{name}" : name,
+            Source = $"line {map.Line}, CronJob {name}",
+            Namespace = space,
+            Zone = zone,
+            Queue = options.Host,
+            Cron = cron.Length > 0 ? [cron] : [],
+            Every = every,
+            Policies = Policies(spec, differences),
+            Differences = differences,
+        };
+        return options.AsCommands
+            ? WithCommand(imported, job, $"line {map.Line}: CronJob {name}", differences)
+            : WithTemplate(imported, template!, differences);
+    }
+
+    // The schedule keeps Sched's default number of attempts. Kubernetes retries failed pods, so the attempts only let
+    // another worker adopt the Job.
+    private ImportedSchedule WithTemplate(ImportedSchedule schedule, YamlMap source, List<string> differences)
+    {
+        var template = new ImportedTemplate(source, schedule.Namespace, options.IsModern);
+        if (template.Parsed.Privileges is { Count: > 0 } privileges)
+        {
+            differences.Add($"it needs a worker with --allow-privileged, for {string.Join(", ", privileges)}");
+        }
+
+        var queue = options.Host.Length > 0 ? options.Host : JobTemplate.Queue;
+        return schedule with { Queue = queue, Template = template };
+    }
+
+    private ImportedSchedule WithCommand(ImportedSchedule schedule, YamlMap job, string place, List<string> differences)
+    {
         var container = ReadContainer(job, differences);
         if (InitContainers(job) is { Length: > 0 } lost)
         {
             var what = $"its init containers do not run here: {lost}";
             differences.Add(what);
-            _warnings.Add($"line {map.Line}: CronJob {name}: {what}. Add their commands to the schedule's command.");
+            _warnings.Add($"{place}: {what}. Add their commands to the schedule's command.");
         }
 
-        Lost("CronJob", spec, KnownSpecKeys, differences);
         var deadline = job.Number("activeDeadlineSeconds");
         if (deadline > RunTimeoutMax.TotalSeconds)
         {
@@ -142,23 +180,9 @@ internal sealed class KubernetesReader(ImportOptions options)
                 "activeDeadlineSeconds limits all attempts of a job together; run_timeout limits each attempt");
         }
 
-        var zone = ZoneOf(spec.Text("timeZone") ?? zoneInText, map.Line);
-        if (cron.Length > 0 && zone.Length > 0 && !options.IsModern)
-        {
-            differences.AddRange(PatternTimes.ClockChanges(cron, zone));
-        }
-
         var variables = new ContainerVariables(container, job.Text("completionMode") == "Indexed", differences);
-        return new ImportedSchedule
+        return schedule with
         {
-            Name = options.Host.Length > 0 ? $"{options.Host}-{name}" : name,
-            Source = $"line {map.Line}, CronJob {name}",
-            Namespace = space,
-            Zone = zone,
-            Queue = options.Host,
-            Cron = cron.Length > 0 ? [cron] : [],
-            Every = every,
-            Policies = Policies(spec, differences),
             MaxAttempts = options.IsModern ? null : Attempts(job),
             RunTimeout = deadline is { } seconds && Positive("activeDeadlineSeconds", seconds) is var span
                 && span <= RunTimeoutMax ? span : ImportedSchedule.NoLimit,
@@ -168,9 +192,17 @@ internal sealed class KubernetesReader(ImportOptions options)
                 .. container.Texts("command").Concat(container.Texts("args")).Select(variables.ExpandArgument),
             ],
             Variables = variables.Known,
-            Differences = differences,
         };
     }
+
+    // A worker serves one Sched namespace.
+    private IEnumerable<string> WorkerNotes() => _schedules
+        .Where(static schedule => schedule.Template is not null)
+        .GroupBy(static schedule => (schedule.Template!.Parsed.Namespace, schedule.Queue))
+        .Select(static group =>
+            $"Start a worker: schedctl worker kubernetes --namespace {group.Key.Namespace} --queue {group.Key.Queue} "
+            + string.Join(' ', group
+                .SelectMany(static each => KubernetesAllowList.OptionsFor(each.Template!.Parsed)).Distinct()));
 
     private (string Key, string Value)[] Policies(YamlMap spec, List<string> differences)
     {
@@ -219,7 +251,7 @@ internal sealed class KubernetesReader(ImportOptions options)
 
     private static int Attempts(YamlMap job)
     {
-        var limit = job.Number("backoffLimit") ?? BackoffLimit;
+        var limit = job.Number("backoffLimit") ?? ImportedTemplate.BackoffLimit;
         return limit is >= 0 and <= 1_000
             ? (int)limit + 1
             : throw new RejectedEntryException($"backoffLimit: {limit} is out of range.");

@@ -112,6 +112,11 @@ internal sealed class ExecJobHandler(
     private JobResult? FindCommand(JobContext job, out CommandJob own)
     {
         own = new CommandJob { Command = command };
+        if (job.ContentType == JobTemplate.ContentType)
+        {
+            return JobResult.Unsupported("The job is a Kubernetes Job. Start 'schedctl worker kubernetes' for it.");
+        }
+
         if (job.ContentType != CommandJob.ContentType)
         {
             return command.Length > 0 ? null : JobResult.Unsupported(

@@ -106,7 +106,7 @@ internal sealed class WorkerCommands
         run.SetAction(globals, environment, (context, _, stop) => options.RunAsync(context, stop));
         return new Command("worker", "Runs, lists and drains workers.")
         {
-            run, WorkerHttpCommand.New(globals, environment),
+            run, WorkerHttpCommand.New(globals, environment), WorkerKubernetesCommand.New(globals, environment),
             WorkerListCommand.New(globals, environment), WorkerDrainCommand.New(globals, environment),
         };
     }

@@ -7,6 +7,8 @@
       href: systemd.md
     - name: Containers and Kubernetes
       href: containers.md
+    - name: Run Kubernetes Jobs
+      href: kubernetes-jobs.md
     - name: Production checklist
       href: production-checklist.md
     - name: Capacity planning

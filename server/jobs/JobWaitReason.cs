@@ -102,7 +102,7 @@ internal sealed class JobWaitReason(Replica node)
         }
 
         var ahead = counts.Able == 0 ? "" : JobsAhead(seq, queue);
-        return reason.OfWorkers(counts, job.Spec.ContentType == ShellJobDetector.ContentType, $"{ahead} ")
+        return reason.OfWorkers(counts, job.Spec.ContentType, $"{ahead} ")
             ?? $"{ahead} Workers on queue '{job.Spec.Queue}' have free slots.";
     }
 

@@ -20,7 +20,7 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
     public string Of(in QueueView queue, in BlockedRun hold, QueueWorkerCounts counts) =>
         queue is { Ready: 0, IsPaused: false } ? ""
         : OfHold(in hold, queue.Limits.All)
-            ?? (queue.Ready == queue.Throttled ? OfKeys(queue.Throttled) : OfWorkers(counts, isOfCommand: false, ""))
+            ?? (queue.Ready == queue.Throttled ? OfKeys(queue.Throttled) : OfWorkers(counts, contentType: "", ""))
             ?? "";
 
     /// <summary>
@@ -42,18 +42,16 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
 
     /// <summary>Explains why no worker is taking the jobs. Returns null if a worker could start a job now.</summary>
     /// <param name="counts">The queue's worker counts.</param>
-    /// <param name="isOfCommand">Whether this is a command job, which workers must explicitly allow.</param>
+    /// <param name="contentType">The job's content type, which determines the kind of worker to suggest.</param>
     /// <param name="ahead">A sentence about the jobs ahead, with a trailing space; or empty.</param>
-    public string? OfWorkers(QueueWorkerCounts counts, bool isOfCommand, string ahead)
+    public string? OfWorkers(QueueWorkerCounts counts, string contentType, string ahead)
     {
         var list = ShellCommand.Of(space, "worker list", ("--queue", name));
         return counts switch
         {
             _ when PingQueue.ScheduleOf(name) is not null =>
                 "The job runs externally and has not reported completion yet.",
-            { Workers: 0 } => $"{WaitReasons.NoWorker(name)} Start one, for example: "
-                + ShellCommand.Of(space, "worker run", ("--queue", name))
-                + (isOfCommand ? " --allow-commands" : " -- COMMAND"),
+            { Workers: 0 } => $"{WaitReasons.NoWorker(name)} Start one, for example: {WorkerCommand(contentType)}",
             { Able: 0 } => $"Queue '{name}' has {Count(counts.Workers, "worker")}, but none is accepting jobs: all "
                 + $"are unresponsive or shutting down. To see them: {list}",
             { HasQuarantined: true } =>
@@ -70,4 +68,10 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
             ? "1 job is waiting because its key is at its concurrency or rate limit."
             : $"{jobs} jobs are waiting because their keys are at their concurrency or rate limits.")
         + " To change the limits, use 'schedctl queue put' with --key-max-concurrency or --key-rate.";
+
+    private string WorkerCommand(string contentType) => contentType == ShellJobDetector.KubernetesContentType
+        ? ShellCommand.Of(space, "worker kubernetes", ("--queue", name))
+            + " --allow-namespace NAMESPACE --allow-service-account NAMESPACE/NAME"
+        : ShellCommand.Of(space, "worker run", ("--queue", name))
+            + (contentType == ShellJobDetector.ContentType ? " --allow-commands" : " -- COMMAND");
 }

@@ -4,17 +4,21 @@ using JobSpec = Sched.Engine.JobSpec;
 namespace Sched.Server.Requests;
 
 /// <summary>
-/// Identifies shell jobs, which a worker with <c>--allow-commands</c> executes on its host. Any request that causes a
-/// shell job to run requires the <c>command</c> role.
+/// Identifies shell jobs, which a worker with <c>--allow-commands</c> executes on its host, and Kubernetes Jobs,
+/// which count as commands. Any request that causes either to run requires the <c>command</c> role.
 /// </summary>
 internal static class ShellJobDetector
 {
     /// <summary>Marks the payload as a command. Workers check the content type, not the job type.</summary>
     public const string ContentType = "application/vnd.sched.command+json";
 
+    /// <summary>Marks the payload as a Job template for <c>schedctl worker kubernetes</c>.</summary>
+    public const string KubernetesContentType = "application/vnd.sched.kubernetes-job+json";
+
     private const string Type = "command";
 
-    public static bool Has(string type, string contentType) => type == Type || contentType == ContentType;
+    public static bool Has(string type, string contentType) =>
+        type == Type || contentType is ContentType or KubernetesContentType;
 
     /// <summary>Whether the job or any of its follow-ups is a command.</summary>
     public static bool Has(JobSpec job)

@@ -28,24 +28,33 @@ internal sealed class YamlWriter(TextWriter writer)
 
     public void Entry(int depth, string key, JsonNode value)
     {
-        if (value is JsonObject map)
+        foreach (var line in LinesOf(key, value))
         {
-            Line(depth, $"{Scalar(key)}:");
-            foreach (var (name, each) in map)
-            {
-                Entry(depth + 1, name, each!);
-            }
-
-            return;
+            Line(depth, line);
         }
-
-        Line(depth, value is JsonArray list
-            ? $"{Scalar(key)}: [{string.Join(", ", list.Select(static each => Scalar((string)each!)))}]"
-            : $"{Scalar(key)}: {(value.GetValueKind() == JsonValueKind.String ? Scalar((string)value!) : value)}");
     }
 
     /// <summary>Quotes a string if some YAML reader could misread it.</summary>
     public static string Scalar(string text) => IsPlain(text) ? text : Quoted(text);
+
+    private static IEnumerable<string> LinesOf(string key, JsonNode? value) => IsBlock(value)
+        ? BlockOf(value!).Select(static line => Indent + line).Prepend($"{Scalar(key)}:")
+        : [$"{Scalar(key)}: {Inline(value)}"];
+
+    private static bool IsBlock(JsonNode? value) =>
+        value is JsonObject { Count: > 0 } || (value is JsonArray list && list.Any(IsBlock));
+
+    private static IEnumerable<string> BlockOf(JsonNode value) => value is JsonObject map
+        ? map.SelectMany(static entry => LinesOf(entry.Key, entry.Value))
+        : value.AsArray().SelectMany(static item => (IsBlock(item) ? BlockOf(item!) : [Inline(item)])
+            .Select(static (line, index) => (index == 0 ? "- " : Indent) + line));
+
+    private static string Inline(JsonNode? value) => value switch
+    {
+        null => "null",
+        JsonArray list => $"[{string.Join(", ", list.Select(Inline))}]",
+        _ => value.GetValueKind() == JsonValueKind.String ? Scalar((string)value!) : value.ToJsonString(),
+    };
 
     private static bool IsPlain(string text) =>
         !Words.Contains(text.ToLowerInvariant())

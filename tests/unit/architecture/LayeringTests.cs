@@ -65,6 +65,7 @@ public sealed class LayeringTests
         ["Hangfire.PostgreSql"] = [],
         ["Hangfire.Storage.SQLite"] = [],
         ["Ical.Net"] = ["clients/dotnet/testing", "engine/calendar"],
+        ["KubernetesClient.Aot"] = ["cli"],
         ["MailKit"] = ["clients/dotnet/testing", "server"],
         ["Microsoft.AspNetCore.Mvc.Testing"] = ["clients/dotnet/testing"],
         ["Microsoft.CodeAnalysis.BannedApiAnalyzers"] =

@@ -102,6 +102,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
     [Theory]
     [InlineData("command", "")]
     [InlineData("mail", "application/vnd.sched.command+json")]
+    [InlineData("report", "application/vnd.sched.kubernetes-job+json")]
     public async Task The_operate_role_cannot_run_a_command_job(string type, string contentType)
     {
         var (id, later) = ($"of-{type}", $"later-{type}");

@@ -259,7 +259,7 @@ public sealed class ImportApplyTests
                           containers: [{name: b, command: [backup]}]
                 """,
         };
-        Assert.Equal(0, await terminal.RunAsync("import kubernetes - --timezone Etc/UTC"));
+        Assert.Equal(0, await terminal.RunAsync("import kubernetes - --as-commands --timezone Etc/UTC"));
         Golden.Check(terminal.Error, "backup|'wait-for-db', 'fetch'");
         Assert.Matches("# difference: .*'wait-for-db'", terminal.Out);
     }

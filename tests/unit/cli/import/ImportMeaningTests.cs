@@ -94,7 +94,7 @@ public sealed class ImportMeaningTests
         {
             Input = $"{CronJob("first", "@daily")}---\n{CronJob("odd", "@daily", job)}---\n{CronJob("last", "@daily")}",
         };
-        Assert.Equal(data is null ? 0 : 1, await terminal.RunAsync("import kubernetes -"));
+        Assert.Equal(data is null ? 0 : 1, await terminal.RunAsync("import kubernetes - --as-commands"));
         Assert.Contains("- name: first", terminal.Out, StringComparison.Ordinal);
         Assert.Contains("- name: last", terminal.Out, StringComparison.Ordinal);
         Assert.Equal(data is null, terminal.Out.Contains("- name: odd", StringComparison.Ordinal));
@@ -168,7 +168,7 @@ public sealed class ImportMeaningTests
     private static Task<string> ImportAsync(string crontab) =>
         RunAsync("import crontab - --timezone Europe/Berlin", crontab);
 
-    private static Task<string> CronJobsAsync(string yaml) => RunAsync("import kubernetes -", yaml);
+    private static Task<string> CronJobsAsync(string yaml) => RunAsync("import kubernetes - --as-commands", yaml);
 
     private static async Task<string> RunAsync(string line, string input)
     {

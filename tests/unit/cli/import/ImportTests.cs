@@ -18,6 +18,7 @@ public sealed class ImportTests
 
     private const string Own = "crontab --host web1 --user ops";
     private const string OfSystem = "crontab --host web1 --system";
+    private const string Commands = "kubernetes --as-commands";
 
     private static readonly string Directory = Repository.Absolute("tests/unit/cli/import/samples");
 
@@ -36,9 +37,9 @@ public sealed class ImportTests
             "2026-03-28T00:00", "2026-03-30T00:00"
         },
         { "reports.yaml", "kubernetes", 0, "2026-03-07T12:00", "2026-03-09T12:00" },
-        { "etcd-backup.yaml", "kubernetes --timezone Europe/Berlin", 1, "2026-10-25T00:00", "2026-10-26T12:00" },
-        { "exported-list.yaml", "kubernetes", 1, "2026-03-29T00:00", "2026-03-30T12:00" },
-        { "odd-jobs.yaml", "kubernetes --sched-defaults --timezone UTC", 1, "2026-04-24T00:00", "2026-04-27T00:00" },
+        { "etcd-backup.yaml", $"{Commands} --timezone Europe/Berlin", 1, "2026-10-25T00:00", "2026-10-26T12:00" },
+        { "exported-list.yaml", Commands, 1, "2026-03-29T00:00", "2026-03-30T12:00" },
+        { "odd-jobs.yaml", $"{Commands} --sched-defaults --timezone UTC", 1, "2026-04-24T00:00", "2026-04-27T00:00" },
     };
 
     [Theory]

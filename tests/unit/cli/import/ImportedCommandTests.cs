@@ -105,5 +105,5 @@ public sealed class ImportedCommandTests
     private static ImportResult CronJob(string container, string job = "") => KubernetesReader.Read(
         "kind: CronJob\nmetadata: {name: a}\nspec: {schedule: '@daily', jobTemplate: {spec: {" + job
         + " template: {spec: {containers: [{name: a, " + container + "}]}}}}}",
-        Options);
+        Options with { AsCommands = true });
 }

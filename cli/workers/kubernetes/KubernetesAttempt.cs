@@ -1,0 +1,224 @@
+using System.Globalization;
+using System.Net;
+using System.Text.Json.Nodes;
+using Sched.Sdk;
+
+namespace Sched.Cli.Workers;
+
+/// <summary>
+/// One lease's work on the Kubernetes Job of an execution. Each step reads the Job and makes a change that is
+/// conditional on that read, so a step can be repeated after any failure. The Job's fencing token only rises, and an
+/// attempt changes nothing once it has read a higher token.
+/// </summary>
+internal sealed class KubernetesAttempt(
+    KubernetesApi api, JobContext lease, JobTemplate template, TimeProvider time, TimeSpan pollInterval)
+{
+    /// <summary>How long a deletion may take: a pod's default grace period of 30 s, and some requests.</summary>
+    public static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(40);
+
+    // A reported Job stays this long, because the ack may be lost and the next lease must then find the Job.
+    private const int ReportedTtlSeconds = 3_600;
+
+    private readonly string _name = JobTemplate.NameOf(lease);
+    private readonly JsonObject _manifest = template.ToJob(lease);
+
+    // The Job that this attempt follows. Once it is set, the attempt creates no Job.
+    private string? _followedUid;
+
+    // The Job that had failed, or was being deleted, before this attempt.
+    private string? _replacedUid;
+    private string? _lastOutage;
+
+    private string Title => $"Kubernetes Job {template.Namespace}/{_name}";
+
+    /// <summary>Runs the Job to its end. If the worker stops or loses the lease, the Job is left running.</summary>
+    public async Task<JobResult> RunAsync(CancellationToken cancelled)
+    {
+        await using var pods = new PodFollower(api, lease, time);
+        try
+        {
+            return await RepeatAsync((job, token) => AdvanceAsync(job, pods, token), cancelled);
+        }
+        catch (OperationCanceledException) when (lease.StopReason is StopReason.Cancelled or StopReason.RunTimeout)
+        {
+            using var timeout = new CancellationTokenSource(DeleteTimeout, time);
+            try
+            {
+                return await RepeatAsync(DeleteAsync, timeout.Token);
+            }
+            catch (OperationCanceledException)
+            {
+                return JobResult.Retry(
+                    $"{Title} may still be running: it was not deleted within {TimeText.Show(DeleteTimeout)}. "
+                    + $"Delete it with: kubectl delete job --namespace {template.Namespace} {_name}");
+            }
+        }
+    }
+
+    // Repeats a step until it returns a result.
+    private async Task<JobResult> RepeatAsync(
+        Func<KubernetesJob?, CancellationToken, Task<JobResult?>> step, CancellationToken token)
+    {
+        while (true)
+        {
+            try
+            {
+                var job = await api.FindJobAsync(template.Namespace, _name, token);
+                if ((CheckOwner(job) ?? await step(job, token)) is { } result)
+                {
+                    return result;
+                }
+
+                _lastOutage = null;
+            }
+            catch (KubernetesApiException error) when (error.IsOutage)
+            {
+                ReportOutage(error.Message);
+            }
+            catch (KubernetesApiException error) when (error.Status != HttpStatusCode.Conflict)
+            {
+                var text = $"The API server rejected a request for {Title}: {error.Message}";
+                return error.Status is HttpStatusCode.BadRequest or HttpStatusCode.UnprocessableEntity
+                    ? JobResult.Fail(text)
+                    : JobResult.Retry(text);
+            }
+            catch (KubernetesApiException)
+            {
+                // The Job has changed since it was read, so the next step decides again.
+            }
+
+            await Task.Delay(pollInterval, time, token);
+        }
+    }
+
+    private JobResult? CheckOwner(KubernetesJob? job) => job switch
+    {
+        null => null,
+        _ when job.ExecutionId != lease.ExecutionId || job.FencingToken is null => JobResult.Retry(
+            $"{Title} exists, but does not belong to this execution. Delete it, or restore its labels."),
+        _ when job.FencingToken > lease.FencingToken => JobResult.Retry(
+            $"{Title} belongs to a later lease: its fencing token is {job.FencingToken}, not {lease.FencingToken}."),
+        _ => null,
+    };
+
+    private async Task<JobResult?> AdvanceAsync(KubernetesJob? job, PodFollower pods, CancellationToken token)
+    {
+        if (_followedUid is null)
+        {
+            job = await AcquireAsync(job, token);
+            _followedUid = job?.Uid;
+            if (job is null)
+            {
+                return null;
+            }
+        }
+
+        if (job is null || job.Uid != _followedUid || job is { IsDeleting: true, HasFinished: false })
+        {
+            return JobResult.Retry($"{Title} was deleted before it finished.");
+        }
+
+        if (!job.HasFinished)
+        {
+            await pods.PollAsync(job, token);
+            return null;
+        }
+
+        await pods.FinishAsync(job, token);
+        await ShortenTtlAsync(job, token);
+        return job.HasSucceeded ? JobResult.Success() : FailureOf(job, pods);
+    }
+
+    // Returns the Job to follow, or null while the previous attempt's Job is in the way.
+    private async Task<KubernetesJob?> AcquireAsync(KubernetesJob? job, CancellationToken token)
+    {
+        if (job is null)
+        {
+            job = await api.CreateJobAsync(template.Namespace, _manifest, token);
+            lease.Print($"Created {Title}.");
+            return job;
+        }
+
+        if (job.FencingToken < lease.FencingToken)
+        {
+            _replacedUid = job.HasFailed || (job.IsDeleting && !job.HasSucceeded) ? job.Uid : null;
+            job = await AdoptAsync(job, token);
+            lease.Print($"{(_replacedUid is null ? "Adopted" : "Replacing")} {Title}.");
+        }
+
+        if (job.Uid != _replacedUid)
+        {
+            return job;
+        }
+
+        if (!job.IsDeleting)
+        {
+            await api.DeleteJobAsync(job, token);
+        }
+
+        return null;
+    }
+
+    private Task<KubernetesJob> AdoptAsync(KubernetesJob job, CancellationToken token)
+    {
+        var labels = new JsonObject
+        {
+            [KubernetesJob.FencingTokenKey] = lease.FencingToken.ToString(CultureInfo.InvariantCulture),
+        };
+        return api.PatchJobAsync(job, new JsonObject { ["metadata"] = new JsonObject { ["labels"] = labels } }, token);
+    }
+
+    // The step after a cancellation or a timeout. It ends when the Job and its pods are gone.
+    private async Task<JobResult?> DeleteAsync(KubernetesJob? job, CancellationToken token)
+    {
+        if (job is null)
+        {
+            return JobResult.Retry($"{Title} was stopped.");
+        }
+
+        if (job.HasSucceeded)
+        {
+            return JobResult.Success();
+        }
+
+        if (!job.IsDeleting)
+        {
+            await api.DeleteJobAsync(job.FencingToken < lease.FencingToken ? await AdoptAsync(job, token) : job, token);
+        }
+
+        return null;
+    }
+
+    private async Task ShortenTtlAsync(KubernetesJob job, CancellationToken token)
+    {
+        // Kubernetes counts the TTL from the end of the Job, which may be long ago if the Job was adopted.
+        var age = (long?)(time.GetUtcNow() - job.FinishedAt)?.TotalSeconds ?? 0;
+        var ttl = Math.Max(template.TtlSeconds, Math.Max(age, 0) + ReportedTtlSeconds);
+        try
+        {
+            await api.PatchJobAsync(
+                job, new JsonObject { ["spec"] = new JsonObject { [JobTemplate.TtlKey] = ttl } }, token);
+        }
+        catch (KubernetesApiException)
+        {
+            // The outcome matters more than the cleanup. The Job keeps the longer TTL that it was created with.
+        }
+    }
+
+    private JobResult FailureOf(KubernetesJob job, PodFollower pods)
+    {
+        var text = pods.Explain($"{Title} failed: {job.FailureReason}.");
+        return template.HasOwnRetries || job.FailureReason == "PodFailurePolicy"
+            ? JobResult.Fail(text)
+            : JobResult.Retry(text);
+    }
+
+    private void ReportOutage(string reason)
+    {
+        if (reason != _lastOutage)
+        {
+            _lastOutage = reason;
+            lease.Print($"Waiting for the Kubernetes API server: {reason}");
+        }
+    }
+}
