@@ -3,8 +3,8 @@
 
     build.py SCHEDD SCHEDCTL VERSION OUT.tar
 
-SCHEDD is the directory with schedd and its run time, SCHEDCTL a single file. All files get the time SOURCE_DATE_EPOCH, so
-the same programs and the same packages of Debian give the same bytes.
+SCHEDD is the directory with schedd and its run time, SCHEDCTL a single file. All files get the time SOURCE_DATE_EPOCH,
+so the same programs and the same packages of Debian give the same bytes.
 """
 import datetime
 import gzip
@@ -49,26 +49,26 @@ def add_libraries(directory):
         for package in sorted(os.listdir(packages)):
             run("dpkg-deb", "--extract", f"{packages}/{package}", directory)
     authorities = run(
-        "sh", "-c", 'find "$0" -name "*.crt" | LC_ALL=C sort | xargs cat', f"{folder}/usr/share/ca-certificates")
-    write(f"{folder}/etc/ssl/certs/ca-certificates.crt", authorities)
-    write(f"{folder}/etc/passwd", f"root:x:0:0::/:/none\nsched:x:{USER}:{USER}::/data:/none\n")
-    write(f"{folder}/etc/group", f"root:x:0:\nsched:x:{USER}:\n")
+        "sh", "-c", 'find "$0" -name "*.crt" | LC_ALL=C sort | xargs cat', f"{directory}/usr/share/ca-certificates")
+    write(f"{directory}/etc/ssl/certs/ca-certificates.crt", authorities)
+    write(f"{directory}/etc/passwd", f"root:x:0:0::/:/none\nsched:x:{USER}:{USER}::/data:/none\n")
+    write(f"{directory}/etc/group", f"root:x:0:\nsched:x:{USER}:\n")
     for path in UNUSED:
-        shutil.rmtree(f"{folder}/{path}", ignore_errors=True)
+        shutil.rmtree(f"{directory}/{path}", ignore_errors=True)
 
 
 def add_programs(directory):
-    shutil.copytree(schedd, f"{folder}/usr/lib/sched")
-    os.makedirs(f"{folder}/usr/bin")
-    os.symlink("../lib/sched/schedd", f"{folder}/usr/bin/schedd")
-    shutil.copy(schedctl, f"{folder}/usr/bin/schedctl")
-    os.makedirs(f"{folder}/data")
+    shutil.copytree(schedd, f"{directory}/usr/lib/sched")
+    os.makedirs(f"{directory}/usr/bin")
+    os.symlink("../lib/sched/schedd", f"{directory}/usr/bin/schedd")
+    shutil.copy(schedctl, f"{directory}/usr/bin/schedctl")
+    os.makedirs(f"{directory}/data")
 
 
 def normal(entry):
     """Entries contain no host-specific data or current timestamps."""
     owner = USER if entry.name == "data" else 0
-    mode = {"data-dir": 0o700, "tmp": 0o1777}.get(entry.name, entry.mode & ~0o022)
+    mode = {"data": 0o700, "tmp": 0o1777}.get(entry.name, entry.mode & ~0o022)
     return entry.replace(uid=owner, gid=owner, uname="", gname="", mtime=TIME, mode=mode, deep=False)
 
 
@@ -76,7 +76,7 @@ def pack(directory):
     content = io.BytesIO()
     with tarfile.open(fileobj=content, mode="w", format=tarfile.PAX_FORMAT) as tar:
         for name in sorted(os.listdir(directory)):
-            tar.add(f"{folder}/{name}", name, filter=normal)
+            tar.add(f"{directory}/{name}", name, filter=normal)
     return content.getvalue()
 
 
