@@ -5,8 +5,10 @@
       href: install.md
     - name: systemd
       href: systemd.md
-    - name: Containers and Kubernetes
+    - name: Docker and Podman
       href: containers.md
+    - name: Kubernetes
+      href: kubernetes.md
     - name: Run Kubernetes Jobs
       href: kubernetes-jobs.md
     - name: Production checklist

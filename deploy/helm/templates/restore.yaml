@@ -1,0 +1,44 @@
+{{- if .Values.restore.file }}
+{{- $name := include "sched.name" . }}
+{{- $labels := include "sched.labels" (list . "restore") }}
+{{- /* 'lookup' finds nothing under 'helm template'. In a release, the nodes would start before the restore ends. */}}
+{{- if lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt" }}
+{{- fail "Set restore.file only for 'helm template'. See docs/operate/kubernetes.md#restore-a-backup." }}
+{{- end -}}
+# The first node's volume. The StatefulSet finds it by its name.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: data-{{ $name }}-0
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "sched.labels" (list . "node") | nindent 4 }}
+spec: {{- include "sched.claimSpec" . | nindent 2 }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-restore
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  backoffLimit: 0
+  template:
+    metadata:
+      labels: {{- $labels | nindent 8 }}
+    spec:
+      {{- include "sched.pod" . | nindent 6 }}
+      automountServiceAccountToken: false
+      restartPolicy: Never
+      containers:
+        - name: restore
+          image: {{ include "sched.image" . }}
+          command: [/usr/bin/schedd, restore, {{ print "/backups/" .Values.restore.file | quote }}, --data-dir, /data]
+          {{- include "sched.container" . | nindent 10 }}
+          resources: {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: backups, mountPath: /backups, readOnly: true}
+      volumes:
+        - {name: data, persistentVolumeClaim: {claimName: data-{{ $name }}-0}}
+        - {name: backups, persistentVolumeClaim: {claimName: {{ quote .Values.backup.claim }}}}
+{{- end }}
