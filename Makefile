@@ -12,7 +12,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 
 .DEFAULT_GOAL := help
 .PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
-  test-gray check sim mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
+  test-kubernetes test-gray check sim mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
   docs docs-reference format public-api sdk restore
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
@@ -179,6 +179,11 @@ dist: export SOURCE_DATE_EPOCH = $(shell git log -1 --format=%ct)
 dist: nuget ## Build and test all release packages in artifacts/dist.
 	@deploy/packages.sh artifacts/dist
 	@$(OUTPUT)/Integration/release/Sched.Tests.Integration -trait "Category=Packages" $(TRY)
+
+# Run the Kubernetes scenarios with the image of 'make dist', or IMAGE: SCENARIOS="lost_volume scale". Default: all.
+test-kubernetes: build
+	@PATH="$$PATH:/opt/sched-tests/kubernetes/bin" SCENARIOS="$(SCENARIOS)" IMAGE="$(IMAGE)" \
+	  $(OUTPUT)/Integration/release/Sched.Tests.Integration -class "*.KubernetesTests" -failSkips -showLiveOutput
 
 RELEASE ?= $(shell git describe --tags --abbrev=0 2>/dev/null || echo HEAD)
 CLIENTS := $(patsubst %,-class "*.%",CommandLineTests ForeignClientTests PythonClientTests ShopTests)

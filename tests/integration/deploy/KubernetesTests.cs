@@ -1,68 +1,61 @@
-using Sched.Tests.Integration.Programs;
 using Sched.Tests.Nodes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Machines;
 
 /// <summary>
-/// Applies the Kubernetes manifest to a real API server with controllers. There is no kubelet, so no pod runs.
+/// Runs the scenarios in <c>tests/kubernetes</c>, which execute docs/operate/kubernetes.md with real pods. The
+/// environment variables SCENARIOS and IMAGE select some scenarios, and another image than that of <c>make dist</c>.
 /// </summary>
 [Trait("Category", "Packages")]
-public sealed class KubernetesTests
+public sealed class KubernetesTests(ITestOutputHelper output)
 {
-    private const string Start = """
-        openssl genrsa -out accounts.pem 2048 2>/dev/null
-        echo 'secret,admin,admin' > tokens
-        cat > config <<'END'
-        apiVersion: v1
-        kind: Config
-        clusters: [{name: here, cluster: {server: "https://127.0.0.1:6443", insecure-skip-tls-verify: true}}]
-        users: [{name: admin, user: {token: secret}}]
-        contexts: [{name: here, context: {cluster: here, user: admin}}]
-        current-context: here
-        END
-        export KUBECONFIG=$PWD/config
-        etcd --data-dir etcd >/dev/null 2>&1 &
-        kube-apiserver --etcd-servers=http://127.0.0.1:2379 --advertise-address=10.0.0.1 --cert-dir=certificates \
-          --service-account-issuer=https://here --service-account-key-file=accounts.pem \
-          --service-account-signing-key-file=accounts.pem --service-cluster-ip-range=10.1.0.0/24 \
-          --token-auth-file=tokens --authorization-mode=AlwaysAllow --disable-admission-plugins=ServiceAccount \
-          >server.log 2>&1 &
-        until kubectl get --raw /readyz >/dev/null 2>&1; do sleep 0.2; done
-        kube-controller-manager --kubeconfig=config --leader-elect=false >/dev/null 2>&1 &
-
-        """;
-
-    private const string Look = """
-        until kubectl get pods -o name | grep -c . | grep 3; do sleep 0.2; done
-        kubectl get pods,persistentvolumeclaims -o name
-        kill $(jobs -p)
-        """;
+    private static readonly string[] Programs =
+        ["kube-apiserver", "kubelet", "kubectl", "helm", "etcd", "coredns", "containerd", "busybox", "jq"];
 
     [Fact]
-    public async Task The_API_server_accepts_the_manifest_and_creates_three_pods_with_volumes()
+    public async Task The_runbook_loses_and_repeats_no_job()
     {
         Assert.SkipUnless(
-            NetworkHosts.ArePossible && Array.TrueForAll(["kube-apiserver", "kubectl", "etcd"], InstalledPrograms.Has),
-            "It takes root, and kubernetes-server, kubernetes-client and etcd of conda-forge on the PATH.");
-        var steps = DocScript.Of("docs/operate/containers.md").Scripts("Deploy to Kubernetes")[0].Split('\n');
-        var directory = Directory.CreateTempSubdirectory("sched-kubernetes-");
-        using var hosts = new NetworkHosts(1);
-        using var cluster = hosts.Start(1, "bash", "-ec", $"""
-            cd {directory.FullName}
-            export PATH="{Path.GetDirectoryName(Checkout.Schedctl)}:$PATH"
-            {Start}
-            ln -s {Checkout.Root}/deploy .
-            {steps[0]}
-            {steps[1]}
-            {Look}
-            """);
+            Environment.IsPrivilegedProcess && Array.TrueForAll(Programs, InstalledPrograms.Has),
+            "The Kubernetes scenarios need root and the programs that .ci/packages installs.");
+        var logs = Path.Combine(Checkout.Root, "artifacts", "kubernetes");
+        var scripts = Path.Combine(Checkout.Root, "tests", "kubernetes");
+        var image = Environment.GetEnvironmentVariable("IMAGE") is { Length: > 0 } path
+            ? Path.GetFullPath(path)
+            : Assert.Single(Directory.GetFiles(InstallationTests.Packages, "*-image.tar"));
+        if (Directory.Exists(logs))
+        {
+            Directory.Delete(logs, recursive: true);
+        }
 
-        var end = await cluster.EndAsync();
-        directory.Delete(recursive: true);
+        using var cluster = new RunningProgram(
+            Path.Combine(scripts, "cluster.sh"),
+            [logs, Path.Combine(scripts, "run.sh")],
+            environment:
+            [
+                ("IMAGE", image),
+                ("RUNBOOK", ExtractRunbook(Path.Combine(logs, "runbook"))),
+                ("PATH", $"{Path.GetDirectoryName(Checkout.Schedctl)}:{Environment.GetEnvironmentVariable("PATH")}"),
+            ]);
+        var end = await cluster.EndAsync(TimeSpan.FromHours(1));
 
-        Assert.True(end.ExitCode == 0, end.Text);
-        Assert.All(["pod/sched-", "persistentvolumeclaim/data-sched-"], name =>
-            Assert.All([0, 1, 2], number => Assert.Contains($"{name}{number}\n", end.Out, StringComparison.Ordinal)));
+        output.WriteLine(end.Text);
+        Assert.Equal(0, end.ExitCode);
+    }
+
+    private static string ExtractRunbook(string directory)
+    {
+        Directory.CreateDirectory(directory);
+        var page = DocScript.Of("docs/operate/kubernetes.md");
+        foreach (var section in page.Sections)
+        {
+            foreach (var (index, script) in page.Scripts(section).Index())
+            {
+                File.WriteAllText(Path.Combine(directory, $"{section}.{index + 1}"), script.TrimEnd() + "\n");
+            }
+        }
+
+        return directory;
     }
 }
