@@ -45,9 +45,16 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
             : tokens.Find(number.Value) ?? throw AuthErrors.Rejected().ToException();
     }
 
-    /// <summary>Authenticates a client request.</summary>
+    /// <summary>Authenticates a client request, and attaches the principal to it as a feature.</summary>
     /// <exception cref="RpcException">Authentication failed.</exception>
     public async Task<Principal> FindAsync(HttpContext http)
+    {
+        var principal = await IdentifyAsync(http);
+        http.Features.Set(principal);
+        return principal;
+    }
+
+    private async ValueTask<Principal> IdentifyAsync(HttpContext http)
     {
         if (!tokens.AreNeeded || RequestClass.Of(http).Listener == ListenerKind.AdminSocket)
         {

@@ -100,7 +100,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// resolves below 77%.
     /// </summary>
     /// <remarks>
-    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes, or run or cancel waiting jobs.
+    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes, or run waiting jobs and shorten
+    /// the retention.
     /// </remarks>
     public const string MemoryLow = "MEMORY_LOW";
 
@@ -109,8 +110,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// rejected, and schedules start no runs, until usage is below 82%. Workers continue.
     /// </summary>
     /// <remarks>
-    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to the nodes that the message names, or run or
-    /// cancel waiting jobs.
+    /// <see href="docs/operate/capacity-planning.md">Add memory</see> to the nodes that the message names, or run
+    /// waiting jobs and shorten the retention.
     /// </remarks>
     public const string MemoryFull = "MEMORY_FULL";
 

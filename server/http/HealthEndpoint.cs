@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Grpc.Health.V1;
 using Sched.Server.Membership;
+using Sched.Server.Platform;
 using Sched.V1;
 using static Grpc.Health.V1.HealthCheckResponse.Types;
 
@@ -10,13 +11,14 @@ namespace Sched.Server.Http;
 /// Serves the standard gRPC health service. The node, named by the empty string, and each of its public services report
 /// the result of <see cref="ReadinessCheck"/>.
 /// </summary>
-internal sealed class HealthEndpoint(ReadinessCheck readiness, NodeStatus status, TimeProvider time)
+internal sealed class HealthEndpoint(
+    ReadinessCheck readiness, NodeStatus status, MemoryBudget budget, TimeProvider time)
     : Grpc.Health.V1.Health.HealthBase
 {
     private static readonly TimeSpan WatchInterval = TimeSpan.FromMilliseconds(500);
 
-    // Watching requires no token, so the streams' memory is limited. This allows 1,024 streams per client.
-    private readonly PerClientQuota _watches = new(4 * 1_024 * RequestMemoryGuard.SmallBytes);
+    // Watching requires no token, so the streams' memory is limited. With ample memory, a client gets 1,024 streams.
+    private readonly PerClientQuota _watches = new(budget.Scale(4 * 1_024 * RequestMemoryGuard.SmallBytes));
 
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
         IsKnown(request.Service)

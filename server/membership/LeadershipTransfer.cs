@@ -109,11 +109,13 @@ internal sealed partial class LeadershipTransfer(
 
     /// <summary>
     /// Whether a member is healthy enough to take over leadership. If this node's store is corrupt, members with a
-    /// corrupt store are excluded, so that leadership does not bounce between them.
+    /// corrupt store are excluded, so that leadership does not bounce between them. A member without free memory would
+    /// reject all submissions, so it is excluded unless this node is short of memory too.
     /// </summary>
     public bool CanLead(NodeReport? report) => report is { IsDiskLow: false, IsCertificateExpired: false }
         && report.DiskSilentMs <= DiskSilenceMax.TotalMilliseconds
-        && !(alerts.IsRaised(NodeAlerts.RecordCorrupt) && IsStoreCorrupt(report));
+        && !(alerts.IsRaised(NodeAlerts.RecordCorrupt) && IsStoreCorrupt(report))
+        && (!report.IsMemoryFull || alerts.IsRaised(NodeAlerts.MemoryLow));
 
     private static bool IsStoreCorrupt(NodeReport report) =>
         report.Alerts.Any(static alert => alert.Kind == NodeAlerts.RecordCorrupt);

@@ -16,7 +16,7 @@ internal sealed class MemoryMonitor(
     Func<string, CancellationToken, Task> transfer)
 {
     // A leader needs more memory than a follower. A transferee above this usage would soon transfer leadership back.
-    private const int TransfereePercentMax = 65;
+    private const int TransfereePercentMax = 75;
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
@@ -26,10 +26,11 @@ internal sealed class MemoryMonitor(
     private static readonly TimeSpan TransferInterval = TimeSpan.FromSeconds(30);
 
     private long? _transferredAt;
+    private Task _transferring = Task.CompletedTask;
 
     public PeriodicTask NewLoop(ILogger logger) => new(Interval, WatchAsync, logger);
 
-    public Task CheckAsync(CancellationToken token)
+    public void Check(CancellationToken token)
     {
         const int BytesPerMb = 1 << 20;
         var usage = pressure.Update();
@@ -38,7 +39,7 @@ internal sealed class MemoryMonitor(
         status.Alerts.Set(NodeAlerts.MemoryLow, pressure.Level == MemoryLevel.Normal ? null
             : $"{usage.Bytes / BytesPerMb} MB of memory is in use, {usage.Percent}% of the limit of "
                 + $"{usage.LimitBytes / BytesPerMb} MB. Submissions are rejected from {MemoryPressure.FullPercent}%. "
-                + "Add memory, or run or cancel waiting jobs.");
+                + "Add memory, or run waiting jobs and shorten the queues' retention.");
 
         string[] full =
         [
@@ -51,26 +52,35 @@ internal sealed class MemoryMonitor(
             ? ApiErrors.MemoryFull(string.Join(", ", full), MemoryPressure.FullPercent)
             : null;
         status.Alerts.Set(NodeAlerts.MemoryFull, rejection?.Message, rejection);
-        return rejection is not null && hasQuorum ? TransferAsync(token) : Task.CompletedTask;
+
+        // Do not wait for the transfer, because memory must be checked most often while it is full.
+        if (rejection is not null && hasQuorum && _transferring.IsCompleted)
+        {
+            _transferring = TransferAsync(token);
+        }
     }
 
     private async Task WatchAsync(CancellationToken token)
     {
-        await CheckAsync(token);
+        Check(token);
         while (pressure.Level != MemoryLevel.Normal)
         {
             await Task.Delay(ShortInterval, node.Time, token);
-            await CheckAsync(token);
+            Check(token);
         }
     }
 
     private static bool HasCapacity(PeerLink link) => link is { IsReachable: true, Report.IsMemoryFull: false };
 
+    private static long PercentOf(PeerLink link) =>
+        new MemoryUsage(link.Report!.MemoryBytes, link.Report.MemoryLimitBytes).Percent;
+
     private Task TransferAsync(CancellationToken token)
     {
-        var transferee = peers.Others.FirstOrDefault(
-            static link => link is { IsReachable: true, Report: { IsDiskLow: false } report }
-                && new MemoryUsage(report.MemoryBytes, report.MemoryLimitBytes).Percent <= TransfereePercentMax);
+        var transferee = peers.Others
+            .Where(static link => link is { IsReachable: true, Report.IsDiskLow: false }
+                && PercentOf(link) <= TransfereePercentMax)
+            .MinBy(PercentOf);
         if (transferee is null || (_transferredAt is { } at && node.Time.GetElapsedTime(at) < TransferInterval))
         {
             return Task.CompletedTask;

@@ -13,9 +13,9 @@ internal sealed record MemoryUsage(long Bytes, long LimitBytes)
 }
 
 /// <summary>
-/// Reads memory usage from Linux. Of the process's cgroup (v1 or v2) and its ancestors, it reports the limited cgroup
-/// with the least free memory, and the machine if there is none. Other processes under the same limit count too,
-/// because the kernel counts them. The page cache does not.
+/// Reads memory usage from Linux, and reports the limit that is closest to being reached: that of the process's cgroup
+/// (v1 or v2), of an ancestor, or of the machine. In a cgroup all processes count, because the kernel counts them. On
+/// the machine only this process counts, and other programs lower its limit. The page cache never counts.
 /// </summary>
 internal sealed class MemoryProbe
 {
@@ -25,13 +25,14 @@ internal sealed class MemoryProbe
         new("memory.max", ["anon", "shmem", "kernel_stack", "pagetables", "sock", "slab_unreclaimable"]);
 
     private readonly string _machine;
+    private readonly string _process;
     private readonly CgroupFiles _files = V2;
     private readonly List<string> _cgroups = [];
 
     /// <param name="root">The root of the file system.</param>
     public MemoryProbe(string root = "/")
     {
-        _machine = Path.Join(root, "proc/meminfo");
+        (_machine, _process) = (Path.Join(root, "proc/meminfo"), Path.Join(root, "proc/self/status"));
 
         // Each line is "ID:CONTROLLERS:PATH". A system with both versions has the memory controller in v1.
         var groups = LinesOf(Path.Join(root, "proc/self/cgroup")).Select(static line => line.Split(':', 3)).ToArray();
@@ -63,9 +64,10 @@ internal sealed class MemoryProbe
         const int BytesPerKb = 1024;
         var machine = LinesOf(_machine);
         var total = Sum(machine, "MemTotal:") * BytesPerKb;
+        var own = Sum(LinesOf(_process), "RssAnon:", "RssShmem:") * BytesPerKb;
         return _cgroups.Select(cgroup => Read(cgroup, total)).OfType<MemoryUsage>()
-            .MinBy(static usage => usage.LimitBytes - usage.Bytes)
-            ?? new MemoryUsage(total - (Sum(machine, "MemAvailable:") * BytesPerKb), total);
+            .Append(new MemoryUsage(own, own + (Sum(machine, "MemAvailable:") * BytesPerKb)))
+            .MaxBy(static usage => (double)usage.Bytes / Math.Max(1, usage.LimitBytes))!;
     }
 
     // Returns null if the cgroup has no limit, which v2 shows as "max" and v1 as a huge number.
@@ -83,11 +85,11 @@ internal sealed class MemoryProbe
         var sum = 0L;
         foreach (var key in keys)
         {
-            var prefix = key + " ";
-            if (Array.Find(lines, line => line.StartsWith(prefix, StringComparison.Ordinal)) is { } found)
+            if (Array.Find(lines, line => line.StartsWith(key, StringComparison.Ordinal)
+                && line.Length > key.Length && char.IsWhiteSpace(line[key.Length])) is { } found)
             {
                 sum += long.Parse(
-                    found.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
+                    found.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
             }
         }
 

@@ -40,6 +40,8 @@ internal static class RequestRecorder
         {
             var method = kind switch
             {
+                // Otherwise anyone could create time series, or make submissions appear to fail.
+                _ when context.Features.Get<Principal>() is null => null,
                 RequestKind.Grpc => MethodsByPath.GetValueOrDefault(context.Request.Path.Value ?? ""),
                 RequestKind.HttpApi => MethodsByPath.GetValueOrDefault(JsonTranscoder.MethodOf(context)),
                 _ => "ping",

@@ -60,7 +60,8 @@ public sealed class MemoryMonitorTests : IDisposable
     [InlineData(50, 90, 90, Full, "")]
     [InlineData(50, 90, Down, Full, "")]
     [InlineData(90, 90, 50, Full, "")]
-    [InlineData(90, 75, 75, Full, "")]
+    [InlineData(90, 80, 80, Full, "")]
+    [InlineData(90, 70, 80, Full, "n2")]
     [InlineData(90, 75, 50, Full, "n3")]
     public void Submissions_need_free_memory_on_the_leader_and_a_majority(
         int own, int second, int third, string? reason, string transferees)
@@ -135,7 +136,11 @@ public sealed class MemoryMonitorTests : IDisposable
                 new NodeReport { MemoryBytes = percent, MemoryLimitBytes = 100, IsMemoryFull = percent >= 85 });
         }
 
-        _leader.Run(() => _monitor.CheckAsync(CancellationToken.None));
+        _leader.Run(() =>
+        {
+            _monitor.Check(CancellationToken.None);
+            return Task.CompletedTask;
+        });
     }
 
     private SubmitJobResponse Submit(string id) => Submit(Job(id));

@@ -98,6 +98,21 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
         Assert.DoesNotContain("measured-in-bank", text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Calls_without_a_valid_token_are_not_counted_under_their_method()
+    {
+        const string Calls = "rpc_server_call_duration_seconds_count";
+        using var stranger = cluster.Connect(token: null, node: cluster.Nodes[0]);
+        await Assert.ThrowsAsync<SchedException>(() => stranger.GetAsync("any", Stop));
+
+        Metrics.Scrape scrape = null!;
+        await Eventually.HoldsAsync(
+            async () => (scrape = await Metrics.Scrape.OfAsync(cluster.Pages[0].Authority))
+                .Values(Calls, "_OTHER", "UNAUTHENTICATED") is [_],
+            "the call is counted");
+        Assert.Empty(scrape.Values(Calls, "sched.v1.JobService/GetJob", "UNAUTHENTICATED"));
+    }
+
     // Workers recognize a command job by its content type, regardless of its job type.
     [Theory]
     [InlineData("command", "")]

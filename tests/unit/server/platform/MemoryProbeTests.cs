@@ -18,15 +18,25 @@ public sealed class MemoryProbeTests : IDisposable
     [Theory]
     [InlineData("max")]
     [InlineData("2000000")]
-    public void The_machine_counts_if_no_cgroup_has_a_lower_limit(string limit)
+    public void Without_a_lower_cgroup_limit_other_programs_lower_the_limit_but_are_not_counted(string limit)
     {
         Boot("0::/a", V2Mount);
         Write("sys/fs/cgroup/a/memory.max", limit);
-        Assert.Equal(new MemoryUsage(300 * 1024, 1_000 * 1024), Read());
+        Assert.Equal(new MemoryUsage(100 * 1024, 800 * 1024), Read());
     }
 
     [Fact]
-    public void The_v2_cgroup_with_the_least_free_memory_counts_without_its_page_cache()
+    public void An_exhausted_machine_counts_although_the_cgroup_has_room()
+    {
+        Boot("0::/a", V2Mount);
+        Write("sys/fs/cgroup/a/memory.max", "900000");
+        Write("sys/fs/cgroup/a/memory.stat", "anon 102400");
+        Write("proc/meminfo", "MemTotal:    1000 kB", "MemAvailable: 10 kB");
+        Assert.Equal(90, Read().Percent);
+    }
+
+    [Fact]
+    public void The_v2_cgroup_closest_to_its_limit_counts_without_its_page_cache()
     {
         Boot("0::/a/b", V2Mount);
         Write("sys/fs/cgroup/a/b/memory.max", "500");
@@ -55,6 +65,7 @@ public sealed class MemoryProbeTests : IDisposable
     private void Boot(string cgroups, params string[] mounts)
     {
         Write("proc/meminfo", "MemTotal:    1000 kB", "MemFree:      10 kB", "MemAvailable: 700 kB");
+        Write("proc/self/status", "RssAnon:\t      90 kB", "RssFile:\t     500 kB", "RssShmem:\t      10 kB");
         Write("proc/self/cgroup", cgroups);
         Write("proc/self/mountinfo", mounts);
     }
