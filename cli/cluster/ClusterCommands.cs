@@ -44,6 +44,7 @@ internal static class ClusterCommands
             TrustOnFirstUse.NewPrint(globals, environment),
             SkipEntryCommand.New(globals, environment),
             NewFinalize(globals, environment),
+            MemberCommands.NewInit(globals, environment),
             MemberCommands.NewAdd(globals, environment),
             MemberCommands.NewRemove(globals, environment),
             MemberCommands.NewReplace(globals, environment),

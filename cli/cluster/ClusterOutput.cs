@@ -45,6 +45,7 @@ internal static class ClusterOutput
             ("state", !HasState(cluster) ? "not loaded on this node yet; try another node"
                 : cluster.StateAge is { } age ? $"{TimeText.Show(age.ToTimeSpan())} old" : ""),
             ("unreachable", UnreachableOf(cluster)),
+            ("waiting to join", string.Join(", ", cluster.WaitingNodes)),
             ("term", Known(Number(cluster.Term))),
             ("committed", Number(CommittedOf(cluster))),
             ("last entry", TimeText.Show(cluster.Clock?.ToDateTimeOffset())),

@@ -1,46 +1,72 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Sched.Sdk;
 using Sched.V1;
 
 namespace Sched.Cli.Cluster;
 
-/// <summary><c>cluster add|remove|replace|transfer</c>.</summary>
+/// <summary><c>cluster init|add|remove|replace|transfer</c>. Each can be repeated after an interruption.</summary>
 internal static class MemberCommands
 {
     private const string MemberForm = "NAME=HOST:RAFT-PORT:PEER-PORT";
 
-    private sealed record NodeAddress(string Name, string Raft, string Peer);
+    // How long to wait for a node that is still starting, or for an earlier request for the same node.
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    public static Command NewInit(GlobalOptions globals, CliEnvironment environment)
+    {
+        var init = new Command(
+            "init", "Creates a single-node cluster on an empty node. Run it on that node, through its admin socket.");
+        init.SetAction(globals, environment, async (context, _, stop) =>
+        {
+            var answer = await context.CallAsync(context.Cluster.InitClusterAsync(new(), cancellationToken: stop));
+            context.Printer.Result(
+                new JsonObject { ["created"] = answer.IsCreated },
+                answer.IsCreated ? "Created the cluster." : "The node already belongs to a cluster.");
+        });
+        return init;
+    }
 
     public static Command NewAdd(GlobalOptions globals, CliEnvironment environment)
     {
-        var member = new Argument<string>("node")
+        var nodes = new Argument<string[]>("node")
         {
-            Description = $"The new node, as {MemberForm}. It must be running with an empty data directory and without "
-                + "--bootstrap.",
+            Description = $"The name of a waiting node, or {MemberForm}. It must be running with an empty data "
+                + "directory.",
+            Arity = ArgumentArity.OneOrMore,
         };
-        var add = new Command("add", "Adds a node to the cluster and waits until it has caught up.")
+        var add = new Command("add", "Adds nodes to the cluster and waits until they have caught up.") { nodes };
+        add.SetAction(globals, environment, async (context, parsed, stop) =>
         {
-            member,
-        };
-        add.SetAction(async (parsed, stop) =>
-        {
-            var address = Read(parsed.GetValue(member)!);
-            using var context = new CommandContext(parsed, globals, environment);
-            await AddAsync(context, address, stop);
-            Report(context, address.Name, "added", "is now a member.");
-            return ExitCodes.Ok;
+            foreach (var request in Array.ConvertAll(parsed.GetValue(nodes)!, Read))
+            {
+                await AddAsync(context, request, stop);
+                Report(context, request.Name, "added", "is now a member.");
+            }
         });
         return add;
     }
 
     public static Command NewRemove(GlobalOptions globals, CliEnvironment environment)
     {
-        var name = new Argument<string>("node") { Description = "The member's name, as shown by 'cluster status'." };
-        var remove = new Command("remove", "Removes a member from the cluster. Its process exits.") { name };
+        var names = new Argument<string[]>("node")
+        {
+            Description = "The member's name, as shown by 'cluster status'. A name that is not listed is skipped.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var remove =
+            new Command("remove", "Removes members from the cluster. They exit or reset themselves.") { names };
         remove.SetAction(globals, environment, async (context, parsed, stop) =>
         {
-            await RemoveAsync(context, parsed.GetValue(name)!, stop);
-            Report(context, parsed.GetValue(name)!, "removed", "is no longer a member.");
+            // Remove unreachable members first, because the quorum may need the reachable ones until then.
+            var cluster = await context.CallAsync(context.Cluster.GetClusterAsync(new(), cancellationToken: stop));
+            var reachable = cluster.Members.Where(static it => it.IsReachable).Select(static it => it.Name).ToArray();
+            foreach (var name in parsed.GetValue(names)!.OrderBy(name => reachable.Contains(name)))
+            {
+                var wasListed = await RemoveAsync(context, name, stop);
+                Report(context, name, "removed", wasListed ? "is no longer a member." : "is not a member.");
+            }
         });
         return remove;
     }
@@ -50,8 +76,8 @@ internal static class MemberCommands
         var old = new Argument<string>("node") { Description = "The member to remove." };
         var fresh = new Argument<string?>("by")
         {
-            Description = $"The replacement node, as {MemberForm}. Default: the same one, after you have "
-                + "emptied its data directory.",
+            Description = $"The replacement: the name of a waiting node, or {MemberForm}. Default: the same node, "
+                + "after you have emptied its data directory.",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var replace =
@@ -59,21 +85,17 @@ internal static class MemberCommands
         replace.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var name = parsed.GetValue(old)!;
-            var gone = await FindAsync(context, name, stop);
-            var next = parsed.GetValue(fresh) is { } text ? Read(text) : gone;
-            if (next.Name == gone.Name || next.Raft == gone.Raft || next.Peer == gone.Peer)
+            var request = Read(parsed.GetValue(fresh) ?? name);
+            request.Replaces = name;
+            var isChanged = await AddAsync(context, request, stop);
+            if (request.Name != name)
             {
-                // Two members cannot share a name or an address, so remove the old member first.
-                await RemoveAsync(context, name, stop);
-                await AddAsync(context, next, stop);
-            }
-            else
-            {
-                await AddAsync(context, next, stop);
                 await RemoveAsync(context, name, stop);
             }
 
-            Report(context, next.Name, "added", $"has replaced {name}.");
+            Report(context, request.Name, "added", request.Name != name ? $"is a member, and {name} is not."
+                : isChanged ? "was replaced."
+                : "is a running member with its data, so nothing was replaced.");
         });
         return replace;
     }
@@ -97,57 +119,101 @@ internal static class MemberCommands
         return transfer;
     }
 
-    private static NodeAddress Read(string text)
+    public static UsageException NoMember(string name, V1.Cluster cluster) => new(
+        $"There is no member '{name}'. Members: {string.Join(", ", cluster.Members.Select(static it => it.Name))}.");
+
+    private static AddMemberRequest Read(string text)
     {
+        if (text.Length > 0 && !text.AsSpan().ContainsAny('=', ':'))
+        {
+            return new AddMemberRequest { Name = text };
+        }
+
         var name = text.Split('=');
         var last = text.LastIndexOf(':');
         var raft = name.Length == 2 && last > name[0].Length ? text[(name[0].Length + 1)..last] : "";
         var port = raft.LastIndexOf(':');
         return name[0].Length > 0 && port > 0
-            ? new NodeAddress(name[0], raft, $"{raft[..port]}:{text[(last + 1)..]}")
-            : throw new UsageException($"'{text}' is not {MemberForm}.");
+            ? new() { Name = name[0], RaftAddress = raft, PeerAddress = $"{raft[..port]}:{text[(last + 1)..]}" }
+            : throw new UsageException($"'{text}' is neither a name nor {MemberForm}.");
     }
 
-    private static async Task<NodeAddress> FindAsync(CommandContext context, string name, CancellationToken stop)
+    // Returns false if the node was not a member, which includes a removal whose response was lost.
+    private static async Task<bool> RemoveAsync(CommandContext context, string name, CancellationToken stop)
     {
-        var cluster = await context.CallAsync(context.Cluster.GetClusterAsync(new(), cancellationToken: stop));
-        var member = cluster.Members.FirstOrDefault(member => member.Name == name)
-            ?? throw NoMember(name, cluster);
-        return new NodeAddress(member.Name, member.RaftAddress, member.PeerAddress);
-    }
-
-    public static UsageException NoMember(string name, V1.Cluster cluster) => new(
-        $"There is no member '{name}'. Members: {string.Join(", ", cluster.Members.Select(static it => it.Name))}.");
-
-    private static async Task RemoveAsync(CommandContext context, string name, CancellationToken stop) =>
-        await context.Cluster.RemoveMemberAsync(new() { Name = name }, cancellationToken: stop);
-
-    private static Task AddAsync(CommandContext context, NodeAddress member, CancellationToken stop)
-    {
-        var said = "";
-        var request = new AddMemberRequest
+        try
         {
-            Name = member.Name,
-            RaftAddress = member.Raft,
-            PeerAddress = member.Peer,
-        };
-        return LongRunningOperation.FinishAsync(
-            () => context.Cluster.AddMemberAsync(request, cancellationToken: stop),
-            progress =>
-            {
-                var text = progress.TotalBytes == 0
-                    ? $"Waiting for {member.Name} to catch up."
-                    : $"{member.Name} has received {progress.Bytes * 100 / progress.TotalBytes} % of "
-                        + $"{ClusterOutput.Bytes(progress.TotalBytes)}.";
-                if (context.Environment.IsErrorTerminal && text != said)
-                {
-                    context.Environment.Error.WriteLine(text);
-                }
+            await RetryAsync(
+                context,
+                () => context.Cluster.RemoveMemberAsync(new() { Name = name }, cancellationToken: stop).ResponseAsync,
+                error => IsChanging(error, name),
+                stop);
+            return true;
+        }
+        catch (SchedException error) when (error.Reason == ErrorReasons.MemberNotFound)
+        {
+            return false;
+        }
+    }
 
-                said = text;
+    // Returns false if the node was a member already.
+    private static async Task<bool> AddAsync(CommandContext context, AddMemberRequest request, CancellationToken stop)
+    {
+        var (said, isChanged) = ("", false);
+        await RetryAsync(
+            context,
+            () => LongRunningOperation.FinishAsync(
+                () => context.Cluster.AddMemberAsync(request, cancellationToken: stop),
+                ShowProgress,
+                context.Environment.Time,
+                stop),
+            error =>
+            {
+                var isMissing = error.Reason == ErrorReasons.MemberNotFound;
+                Say(isMissing ? $"Waiting for {request.Name} to start with an empty data directory." : said);
+                return isMissing || IsChanging(error, request.Name);
             },
-            context.Environment.Time,
             stop);
+        return isChanged;
+
+        void ShowProgress(MemberChange progress)
+        {
+            isChanged = true;
+            Say(progress.TotalBytes == 0
+                ? $"Waiting for {request.Name} to catch up."
+                : $"{request.Name} has received {progress.Bytes * 100 / progress.TotalBytes} % of "
+                    + $"{ClusterOutput.Bytes(progress.TotalBytes)}.");
+        }
+
+        void Say(string text)
+        {
+            if (context.Environment.IsErrorTerminal && text != said)
+            {
+                context.Environment.Error.WriteLine(text);
+            }
+
+            said = text;
+        }
+    }
+
+    private static bool IsChanging(SchedException error, string name) =>
+        error.Reason == ErrorReasons.ChangeInProgress && error.Metadata.GetValueOrDefault("member") == name;
+
+    private static async Task RetryAsync(
+        CommandContext context, Func<Task> attempt, Func<SchedException, bool> mayPass, CancellationToken stop)
+    {
+        for (var waited = TimeSpan.Zero; ; waited += Pause)
+        {
+            try
+            {
+                await attempt();
+                return;
+            }
+            catch (SchedException error) when (waited < WaitTimeout && mayPass(error))
+            {
+                await Task.Delay(Pause, context.Environment.Time, stop);
+            }
+        }
     }
 
     private static void Report(CommandContext context, string name, string did, string sentence) =>

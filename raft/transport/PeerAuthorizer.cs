@@ -18,8 +18,8 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
             : certificate?.IsOf(peer.NodeId, peer.Name) == false
             ? $"The certificate of node '{peer.Name}' is for {certificate}. It must name the node."
             : IsDismissed(peer)
-            ? $"Node '{peer.Name}' was removed from its cluster. To use it again, empty its directory, start it "
-                + "without --bootstrap, and add it: schedctl cluster add."
+            ? $"Node '{peer.Name}' was removed from its cluster. To use it again, empty its directory, start it, "
+                + "and add it: schedctl cluster add."
             : members.Members.Find(peer.NodeId) is { } known && known.Name != peer.Name
             ? $"Node '{peer.Name}' has the node ID of '{known.Name}'."
             : null;

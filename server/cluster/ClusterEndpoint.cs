@@ -30,6 +30,12 @@ internal sealed partial class ClusterEndpoint(
     private readonly DashboardSettingsStore _page = new(node);
     private readonly FeatureLevelMonitor _levels = new(node, peers, memberChanges);
 
+    /// <summary>Bootstraps a single-node cluster. Returns false if this node already belongs to a cluster.</summary>
+    public Func<Task<bool>> Initialize { get; set; } = static () => Task.FromResult(false);
+
+    public override async Task<InitClusterResponse> InitCluster(
+        InitClusterRequest request, ServerCallContext context) => new() { IsCreated = await Initialize() };
+
     // Served from this node's memory, so that it works without a leader.
     public override Task<V1.Cluster> GetCluster(GetClusterRequest request, ServerCallContext context)
     {
@@ -53,6 +59,8 @@ internal sealed partial class ClusterEndpoint(
             NextFeatureLevel = next?.Level ?? 0,
             NextFeatureLevelAt = next is { } rise ? Times.ToTimestamp(epoch, rise.AtMs) : null,
         };
+        cluster.WaitingNodes.Add(
+            memberChanges.Waiting.Select(static waiting => waiting.Address.Name).Order(StringComparer.Ordinal));
         foreach (var member in peers.Members)
         {
             var row = member.Name == node.Settings.Name ? RowOf(own) : RowOf(peers.Find(member.Name));
@@ -137,11 +145,19 @@ internal sealed partial class ClusterEndpoint(
         node.Scheduler.RunAsync(async () =>
         {
             ThrowIf(FieldValidator.Name("name", request.Name));
+            ThrowIf(request.Replaces.Length == 0 ? null : FieldValidator.Name("replaces", request.Replaces));
+            var caller = Caller.Of(context).Text;
+            if (request is { RaftAddress: "", PeerAddress: "" })
+            {
+                return await memberChanges.AddWaitingAsync(
+                    request.Name, request.Replaces, caller, context.CancellationToken);
+            }
+
             var member = new MemberAddress(
                 request.Name,
                 await EndPointOfAsync("raft_address", request.RaftAddress, context.CancellationToken),
                 await EndPointOfAsync("peer_address", request.PeerAddress, context.CancellationToken));
-            return await memberChanges.AddAsync(member, Caller.Of(context).Text, context.CancellationToken);
+            return await memberChanges.AddAsync(member, request.Replaces, caller, context.CancellationToken);
         });
 
     public override Task<MemberChange> RemoveMember(RemoveMemberRequest request, ServerCallContext context) =>

@@ -23,6 +23,13 @@ internal sealed class PeerEndpoint(
         return reports.Make();
     }
 
+    public override Task<NodeReport> Announce(NodeReport request, ServerCallContext context)
+    {
+        ThrowIfOther(request, context);
+        member.RecordWaiting(request);
+        return Task.FromResult(reports.Make());
+    }
+
     public override Task<NodeIdentity> Identify(IdentifyRequest request, ServerCallContext context) =>
         Task.FromResult(member.Identity);
 

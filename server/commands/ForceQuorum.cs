@@ -64,8 +64,8 @@ internal static class ForceQuorum
             directory.Path, part, engine => engine.ContinueAs(id, now, engine.IsPaused)));
         directory.Restored(id);
         await output.WriteLineAsync(
-            $"This node has everything up to {last:yyyy-MM-dd HH:mm:ss}Z. Start it with its name and addresses, "
-            + "without --bootstrap: it then leads a new cluster, and jobs run immediately, unless the cluster is "
+            $"This node has everything up to {last:yyyy-MM-dd HH:mm:ss}Z. Start it with its usual settings: "
+            + "it then leads a new cluster, and jobs run immediately, unless the cluster is "
             + "waiting for 'schedctl cluster resume' after a restore. Add the other nodes with empty "
             + "directories: schedctl cluster add.");
         return 0;

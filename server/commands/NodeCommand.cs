@@ -16,7 +16,7 @@ internal static class NodeCommand
         Flags override environment variables, which override the file given with --config.
         In the file, "member" is a list. In SCHED_MEMBER, the members are separated by commas.
 
-        Three nodes on one machine; use --bootstrap on the first start only:
+        The first of three nodes on one machine:
           schedd --name n1 --data-dir /var/lib/sched/n1 --api 127.0.0.1:7070 \
             --member n1=127.0.0.1:7071:7072 \
             --member n2=127.0.0.1:7081:7082 --member n3=127.0.0.1:7091:7092 \

@@ -45,7 +45,7 @@ internal static class RestoreCommand
 
         await terminal.Output.WriteLineAsync(
             "Continue only if the old cluster has no quorum left; otherwise jobs will run in both. (For one lost "
-            + "node: schedctl cluster replace.) Start this node with its name and addresses, without --bootstrap. It "
+            + "node: schedctl cluster replace.) Start this node with its usual settings. It "
             + "starts a new cluster that is paused. Inspect it, run 'schedctl cluster resume', and add the "
             + "other nodes with empty directories.");
         return 0;

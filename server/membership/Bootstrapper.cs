@@ -13,7 +13,7 @@ namespace Sched.Server.Membership;
 /// Decides at startup whether this node can participate in its cluster. An existing member checks that its peers still
 /// belong to the same cluster. A node with an empty data directory can bootstrap a new cluster, but only together with
 /// all other members, and only if they are empty too. Otherwise it waits to be added, because a member that has lost
-/// its disk must not vote.
+/// its disk must not vote. A node that has found a cluster records that, and never bootstraps another one.
 /// </summary>
 internal sealed partial class Bootstrapper(
     LocalNode node, NodeStatus status, DataDirectory directory, RaftNode raft, PeerTable peers,
@@ -28,9 +28,14 @@ internal sealed partial class Bootstrapper(
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<Bootstrapper>();
-    private readonly Dictionary<string, NodeReport> _ready = new(StringComparer.Ordinal);
     private readonly SemaphoreSlim _joining = new(1, 1);
     private string _waitReason = "";
+
+    // True if a leader has asked this node to join while it was offering to form a cluster.
+    private volatile bool _isInvited;
+
+    /// <summary>Tells the other nodes about this node until it is a member.</summary>
+    public required NodeAnnouncer Announcer { get; init; }
 
     public void Dispose() => _joining.Dispose();
 
@@ -44,44 +49,29 @@ internal sealed partial class Bootstrapper(
     /// <exception cref="DataDirectoryException">This node must not start.</exception>
     public async Task<bool> AdmitAsync(CancellationToken stopping)
     {
-        if (directory.ClusterId is null && !node.Settings.Bootstrap)
+        if (directory.ClusterId is { } clusterId)
         {
-            if (node.Settings.Join is null)
-            {
-                Log.Outside(_logger, directory.Path);
-            }
-
-            status.IsOutside = true;
-            return false;
-        }
-
-        if (directory.ClusterId is not null)
-        {
-            if (node.Settings.Bootstrap)
-            {
-                Log.FormedBefore(_logger, directory.ClusterId.Value);
-            }
-
-            if (directory.IsRestored)
-            {
-                ThrowIfClockIsUnset(node.Time.GetUtcNow());
-                raft.Form([node.Settings.Own.ToMember(directory.NodeId)]);
-                directory.Begun();
-            }
-
-            // Skip the peer check for a node that is still joining: it is not in the member list yet, so the peers
-            // would reject it.
-            if (raft.Members.FirstOrDefault(member => member.NodeId == directory.NodeId) is { } own)
-            {
-                ThrowIfOthersWouldLoseIt(own);
-                await ReturnAsync(own, stopping);
-            }
-
+            await ResumeAsync(clusterId, stopping);
             return true;
         }
 
-        await FormAsync(stopping);
-        return true;
+        if (node.Settings.Bootstrap && !directory.HasFoundCluster && await TryFormAsync(stopping))
+        {
+            return true;
+        }
+
+        if (node.Settings.Join is null)
+        {
+            var next = directory.HasFoundCluster
+                ? "It has found an existing cluster. To create a new one, stop all nodes and empty their directories"
+                : node.Settings.Members.Count == 1
+                ? "To create a new cluster instead, run 'schedctl cluster init' on this node"
+                : "To create a new cluster instead, start all members with --bootstrap";
+            Log.Outside(_logger, directory.Path, node.Settings.Name, next);
+        }
+
+        status.IsOutside = true;
+        return false;
     }
 
     /// <summary>Joins a cluster at its leader's request. Does nothing if this node has already joined.</summary>
@@ -90,26 +80,23 @@ internal sealed partial class Bootstrapper(
     public async Task JoinAsync(AdmitRequest request, Func<Task> start)
     {
         var group = Guid.Parse(request.ClusterId);
-        ApiErrors.ThrowIf(WhyNotJoin(request, group) is { } why ? ApiErrors.CannotJoin(request.Name, why) : null);
-        await _joining.WaitAsync();
-        try
+        if (WhyNotJoin(request, group) is null)
         {
-            if (directory.ClusterId is null)
-            {
-                // Write the cluster ID last. If the node is killed between these two steps, it restarts as a
-                // non-member.
-                raft.Join();
-                directory.Form(group);
-                Log.Joining(_logger, group);
-                await start();
-                status.IsOutside = false;
-            }
+            _isInvited = true;
         }
-        finally
-        {
-            _joining.Release();
-        }
+
+        await EnterAsync(
+            () => WhyNotJoin(request, group) is { } why ? ApiErrors.CannotJoin(request.Name, why) : null,
+            () => Join(group),
+            start);
     }
+
+    /// <summary>Bootstraps a single-node cluster. Returns false if this node already belongs to a cluster.</summary>
+    /// <param name="start">Starts the log.</param>
+    public Task<bool> InitializeAsync(Func<Task> start) => EnterAsync(
+        () => WhyNotInitialize() is { } why ? ApiErrors.CannotInitialize(node.Settings.Name, why) : null,
+        () => Form([node.Settings.Own.ToMember(directory.NodeId)]),
+        start);
 
     /// <summary>
     /// Warns about configured members that are not in the cluster. The member list in the Raft log is authoritative, so
@@ -125,6 +112,69 @@ internal sealed partial class Bootstrapper(
         }
     }
 
+    // Takes a waiting node into a cluster, unless it is in one already. The check runs under the lock, so that two
+    // clusters cannot both admit this node.
+    private async Task<bool> EnterAsync(Func<ApiError?> check, Action enter, Func<Task> start)
+    {
+        await _joining.WaitAsync();
+        try
+        {
+            ApiErrors.ThrowIf(check());
+            if (directory.ClusterId is not null)
+            {
+                return false;
+            }
+
+            if (!status.IsOutside)
+            {
+                // Startup has not decided yet that this node waits. The caller retries.
+                throw ApiErrors.Outside(node.Settings.Name).ToException();
+            }
+
+            enter();
+            await start();
+            status.IsOutside = false;
+            return true;
+        }
+        finally
+        {
+            _joining.Release();
+        }
+    }
+
+    private async Task ResumeAsync(Guid clusterId, CancellationToken stopping)
+    {
+        if (node.Settings is { Bootstrap: true, Members.Count: 1 })
+        {
+            Log.FormedBefore(_logger, clusterId);
+        }
+
+        if (directory.IsRestored)
+        {
+            ThrowIfClockIsUnset(node.Time.GetUtcNow());
+            raft.Form([node.Settings.Own.ToMember(directory.NodeId)]);
+            directory.Begun();
+        }
+
+        // Skip the peer check for a node that is still joining: it is not in the member list yet, so the peers would
+        // reject it.
+        if (raft.Members.FirstOrDefault(member => member.NodeId == directory.NodeId) is { } own)
+        {
+            ThrowIfOthersWouldLoseIt(own);
+            await ReturnAsync(own, stopping);
+        }
+    }
+
+    private string? WhyNotInitialize() =>
+        directory.ClusterId is not null ? null
+        : node.Settings.Members.Count > 1 || node.Settings.Join is not null
+            ? "its settings name other nodes. Add it to their cluster, or start all members with --bootstrap"
+        : directory.HasFoundCluster || Announcer.HasFoundCluster
+            ? "it has found an existing cluster. Add it to that cluster, or stop that cluster and empty this node's "
+                + "directory"
+        : IsUnset(node.Time.GetUtcNow()) ? "its clock is not set. Set it, for example with NTP"
+        : null;
+
     private string? WhyNotJoin(AdmitRequest request, Guid group)
     {
         var settings = node.Settings;
@@ -135,26 +185,24 @@ internal sealed partial class Bootstrapper(
                 + $"is {settings.Raft}. Check name and addresses";
         }
 
-        return directory.ClusterId switch
-        {
-            { } own when own != group => $"it already belongs to cluster {own}. Stop it, empty its directory "
-                + $"'{directory.Path}', and start it without --bootstrap",
-            null when settings.Bootstrap => "it is waiting to bootstrap a cluster. Start it without --bootstrap",
-            _ => null,
-        };
+        return directory.ClusterId is { } own && own != group
+            ? $"it already belongs to cluster {own}. Stop it, empty its directory '{directory.Path}', and start it"
+            : null;
     }
 
     // Refuses to start a new cluster with an implausible clock, because the epoch is derived from it and cluster time
     // has a range of only 34 years.
     private static void ThrowIfClockIsUnset(DateTimeOffset now)
     {
-        if (now.Year is < 2026 or > 2100)
+        if (IsUnset(now))
         {
             throw new InvalidDataException(
                 $"This machine's clock shows {now:yyyy-MM-dd}. A new cluster would count its "
                 + "time from that day. Set the clock, for example with NTP, and start this node again.");
         }
     }
+
+    private static bool IsUnset(DateTimeOffset now) => now.Year is < 2026 or > 2100;
 
     // Throws if a member of a multi-node cluster starts with single-node settings, because its peers could not reach
     // it.
@@ -234,61 +282,113 @@ internal sealed partial class Bootstrapper(
         }
     }
 
-    private async Task FormAsync(CancellationToken stopping)
+    // Returns false if a cluster exists without this node.
+    private async Task<bool> TryFormAsync(CancellationToken stopping)
     {
         ThrowIfClockIsUnset(node.Time.GetUtcNow());
         using var timer = new PeriodicTimer(Interval);
-        while (!await AreAllReadyAsync(stopping))
+        status.IsForming = true;
+        while (true)
         {
+            // Use only the responses of one round, because a node may have lost its disk since an earlier one. A
+            // response under another name comes from an outdated DNS record, and counts as no response.
+            var responses = Array.ConvertAll(
+                await Announcer.AskConfiguredAsync(stopping),
+                static it => it.Report?.Name == it.Address.Name ? it : it with { Report = null });
+            var formed = responses.Select(static it => it.Report)
+                .Where(static report => NodeAnnouncer.MembersIn(report).Count > 0).ToArray();
+            if (Array.Find(formed, ListsThisNode) is { } begun)
+            {
+                Complete(begun);
+                return true;
+            }
+
+            if (formed.Length > 0 || _isInvited)
+            {
+                status.IsForming = false;
+                directory.RecordFoundCluster();
+                return false;
+            }
+
+            if (AreAllForming(responses))
+            {
+                Form(
+                [
+                    node.Settings.Own.ToMember(directory.NodeId),
+                    .. responses.Select(static it => it.Address.ToMember(it.Report!.NodeId)),
+                ]);
+                return true;
+            }
+
             await timer.WaitForNextTickAsync(stopping);
         }
-
-        // Every member derives the cluster ID from the same member names and node IDs, so no agreement protocol is
-        // needed.
-        var own = IdOf(_ready.Values.Append(reports.Make()));
-        if (_ready.Values.FirstOrDefault(report => report.ClusterId is { Length: > 0 } id && id != own.ToString()) is
-            { } formed)
-        {
-            throw new DataDirectoryException($"Node '{formed.Name}' already belongs to cluster {formed.ClusterId}, but "
-                + $"the directory '{directory.Path}' is empty, so this node cannot join it. If this node has lost its "
-                + "disk, start it without --bootstrap and replace it. To create a new cluster, empty the directories "
-                + "of all members.");
-        }
-
-        // Write the cluster ID last, so that a node that is killed between these two steps bootstraps again. That is
-        // safe because it has not voted yet.
-        raft.Form(peers.Members.Select(MemberOf));
-        directory.Form(own);
-        Log.Formed(_logger, own, string.Join(", ", MembersOf(node.Settings)));
     }
 
-    private ClusterMember MemberOf(MemberAddress member) =>
-        member.ToMember(member.Name == node.Settings.Name ? directory.NodeId : _ready[member.Name].NodeId);
+    private bool ListsThisNode(NodeReport? report) =>
+        NodeAnnouncer.MembersIn(report).Any(member => member.NodeId == directory.NodeId);
 
-    private async Task<bool> AreAllReadyAsync(CancellationToken stopping)
+    // Completes a bootstrap that other members have finished first. They list this node's ID, so this is the directory
+    // that they formed the cluster with, and it has not voted yet.
+    private void Complete(NodeReport report)
     {
-        // Other members' host names may start resolving, or change addresses, while this node waits.
-        peers.Update(await search.LookUpAsync());
-        var missing = peers.Others.Where(link => !_ready.ContainsKey(link.Member.Name)).ToArray();
-        foreach (var report in await Task.WhenAll(missing.Select(link => AskAsync(link, stopping))))
+        var (members, clusterId) = (NodeAnnouncer.MembersIn(report), Guid.Parse(report.ClusterId));
+        var own = node.Settings.Own.ToMember(directory.NodeId);
+        if (IdOf(members) == clusterId)
         {
-            if (report is not null && IsReady(report))
-            {
-                _ready.Add(report.Name, report);
-            }
+            Form([.. members.Select(member => member.NodeId == own.NodeId ? own : member)]);
         }
-
-        var waitReason = string.Join(", ", missing.Select(link => link.Member.Name).Except(_ready.Keys));
-        if (waitReason.Length > 0 && waitReason != _waitReason)
+        else
         {
-            Log.Waiting(_logger, waitReason);
+            // The members have changed since, so their list is in the log.
+            Join(clusterId);
         }
-
-        _waitReason = waitReason;
-        return waitReason.Length == 0;
     }
 
-    private bool IsReady(NodeReport report)
+    // Writes the cluster ID last, so that a node that is killed between the two steps bootstraps again. That is safe
+    // because it has not voted yet.
+    private void Form(ClusterMember[] members)
+    {
+        var clusterId = IdOf(members);
+        raft.Form(members);
+        directory.Form(clusterId);
+        Log.Formed(_logger, clusterId, string.Join(", ", raft.Members.Select(static member => member.Name)));
+    }
+
+    // Writes the cluster ID last, so that a node that is killed between the two steps restarts as a non-member.
+    private void Join(Guid clusterId)
+    {
+        raft.Join();
+        directory.Form(clusterId);
+        Log.Joining(_logger, clusterId);
+    }
+
+    private bool AreAllForming(NodeAnnouncer.Response[] responses)
+    {
+        if (Array.Find(responses, static it => it.Rejection is not null) is { } rejected)
+        {
+            throw new DataDirectoryException($"{rejected.Rejection} Node '{node.Settings.Name}' cannot start.");
+        }
+
+        var others = responses.Where(static it => it.Report is not { Forming: true });
+        var missing = string.Join(", ", others.Select(static it => it.Address.Name));
+        if (missing.Length > 0 && missing != _waitReason)
+        {
+            Log.Waiting(_logger, missing);
+        }
+
+        _waitReason = missing;
+        if (missing.Length > 0)
+        {
+            return false;
+        }
+
+        // Compare the settings only now. While a member is missing, it may belong to a cluster that is being resized,
+        // in which case the lists of its empty nodes may differ.
+        Array.ForEach(responses, it => ThrowIfSettingsDiffer(it.Report!));
+        return true;
+    }
+
+    private void ThrowIfSettingsDiffer(NodeReport report)
     {
         if (!report.Members.SequenceEqual(MembersOf(node.Settings)))
         {
@@ -296,13 +396,11 @@ internal sealed partial class Bootstrapper(
                 + $"{string.Join(", ", report.Members)}. Use the same --member values on all nodes.");
         }
 
-        if (report.Forming && report.NeedsTokens != node.Settings.NeedsTokens)
+        if (report.NeedsTokens != node.Settings.NeedsTokens)
         {
             throw new DataDirectoryException($"Only one of the nodes '{report.Name}' and '{node.Settings.Name}' was "
                 + $"started with --{SettingKeys.NoTokens}. Use it on all nodes or on none.");
         }
-
-        return report.Forming || report.ClusterId.Length > 0;
     }
 
     // Returns null if the member is unreachable or has a different name. The caller retries.
@@ -334,7 +432,8 @@ internal sealed partial class Bootstrapper(
         }
     }
 
-    private static Guid IdOf(IEnumerable<NodeReport> members)
+    // Every member derives the cluster ID from the same names and node IDs, so no agreement protocol is needed.
+    private static Guid IdOf(IEnumerable<ClusterMember> members)
     {
         var text = string.Join('\n', members.Select(member => $"{member.Name}={member.NodeId}").Order(
             StringComparer.Ordinal));
@@ -345,8 +444,8 @@ internal sealed partial class Bootstrapper(
     {
         [LoggerMessage(1, LogLevel.Warning,
             "This node is waiting to be added to a cluster because its directory {Folder} is empty. Run "
-            + "'schedctl cluster add' against a member. To create a new cluster instead, start with --bootstrap.")]
-        public static partial void Outside(ILogger logger, string folder);
+            + "'schedctl cluster add {Name}' against a member, or 'schedctl cluster replace' if it was one. {Next}.")]
+        public static partial void Outside(ILogger logger, string folder, string name, string next);
 
         [LoggerMessage(6, LogLevel.Error, "{Copy}")]
         public static partial void Copied(ILogger logger, string copy);
@@ -356,7 +455,7 @@ internal sealed partial class Bootstrapper(
 
         [LoggerMessage(4, LogLevel.Information,
             "--bootstrap has no effect, because this node already belongs to cluster {Id}. Remove it from the "
-            + "settings.")]
+            + "settings: they name no other member, so after a disk loss this node would create an empty cluster.")]
         public static partial void FormedBefore(ILogger logger, Guid id);
 
         [LoggerMessage(2, LogLevel.Information,

@@ -46,7 +46,7 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
         if (answer.Length > 0 && answer != _lastResponse)
         {
             _lastResponse = answer;
-            Log.NotAddedYet(_logger, answer);
+            Log.NotAddedYet(_logger, join, answer);
         }
     }
 
@@ -91,7 +91,9 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
         [LoggerMessage(1, LogLevel.Information, "Requesting to join the cluster at {Join}.")]
         public static partial void Asking(ILogger logger, string join);
 
-        [LoggerMessage(2, LogLevel.Warning, "The cluster has not added this node yet. {Why}")]
-        public static partial void NotAddedYet(ILogger logger, string why);
+        [LoggerMessage(2, LogLevel.Warning,
+            "The cluster at {Join} has not added this node yet. {Why} To ask another member, change --join, or run: "
+            + "schedd setup --join ADDRESS")]
+        public static partial void NotAddedYet(ILogger logger, string join, string why);
     }
 }

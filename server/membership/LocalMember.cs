@@ -10,7 +10,7 @@ namespace Sched.Server.Membership;
 /// <summary>This node's side of the membership protocol. It acts on the other members' reports and requests.</summary>
 /// <param name="copies">Detects cloned data directories; null if the node has no data directory.</param>
 /// <param name="join">Makes this node join a cluster.</param>
-/// <param name="retire">Retires this node permanently, with a reason.</param>
+/// <param name="retire">Retires the data directory of this node after its removal, with a reason.</param>
 internal sealed class LocalMember(
     LocalNode self, Replica node, NodeStatus status, PeerTable peers, IClusterLog raft, DuplicateNodeDetector? copies,
     Func<AdmitRequest, Task> join, Action<string> retire)
@@ -22,6 +22,9 @@ internal sealed class LocalMember(
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     public bool IsOutside => status.IsOutside;
+
+    /// <summary>True once this node's own member list contains it.</summary>
+    public bool IsListed => raft.Members.Any(member => member.NodeId == self.NodeId);
 
     public NodeIdentity Identity => new()
     {
@@ -39,9 +42,14 @@ internal sealed class LocalMember(
         // Adopt the sender's member list before the check below: the sender may be a member that this node does not
         // know yet.
         await AdoptMembersAsync(report);
-        if (peers.Rejection(report) is { } why)
+        if (RejectionOf(report) is { } why)
         {
             throw new RpcException(new Status(StatusCode.FailedPrecondition, why));
+        }
+
+        if (raft.MembersVersion < 0 && report.ClusterId.Length > 0)
+        {
+            peers.LastCaller = report;
         }
 
         if (copies is null)
@@ -56,6 +64,15 @@ internal sealed class LocalMember(
         ReportedClusterTime.Take(node, report);
     }
 
+    /// <summary>Records the address of a node that is waiting to become a member.</summary>
+    public void RecordWaiting(NodeReport report)
+    {
+        if (peers.Mismatch(report) is null && !raft.IsDismissed(report.NodeId))
+        {
+            peers.RecordWaiting(MemberAddress.Of(report), isAdmitted: report.ClusterId.Length > 0);
+        }
+    }
+
     /// <summary>Adopts the cluster time and the member list from the report in a peer's response.</summary>
     public Task FollowAsync(NodeReport report)
     {
@@ -63,33 +80,40 @@ internal sealed class LocalMember(
         return AdoptMembersAsync(report);
     }
 
-    public FindMemberResponse Find(string nodeId) => new()
+    public FindMemberResponse Find(string nodeId)
     {
         // Read the version before the member list, so that the list is at least as new as the reported version.
-        MembersVersion = raft.MembersVersion,
-        IsListed = raft.Members.Any(member => member.NodeId == nodeId),
-    };
+        var version = raft.MembersVersion;
+        var response = new FindMemberResponse
+        {
+            ClusterId = peers.ClusterId()?.ToString() ?? "",
+            MembersVersion = version,
+            IsListed = raft.Members.Any(member => member.NodeId == nodeId),
+            IsRemoved = raft.IsDismissed(nodeId),
+        };
+        var users = 1 + peers.Others.Count(link => link.Report?.MembersVersion >= version);
+        response.IsListSettled = users > peers.Members.Count / 2 && raft.MembersVersion == version;
+        return response;
+    }
 
     /// <summary>
     /// Handles a notification that this node was removed from the cluster. Removal permanently retires the data
     /// directory, so a stray request must not trigger it. A peer whose member list is at least as new as this node's
     /// must confirm that this node is not listed.
     /// </summary>
-    public async Task RetireIfRemovedAsync(string nodeId)
-    {
-        var asked = nodeId == self.NodeId ? peers.Others.Select(ConfirmsRemovalAsync).ToList() : [];
-        while (asked.Count > 0)
-        {
-            // Do not wait for unreachable members once one member has confirmed.
-            var answered = await Task.WhenAny(asked);
-            if (await answered)
-            {
-                retire("This node was removed from its cluster.");
-                return;
-            }
+    public Task RetireIfRemovedAsync(string nodeId) =>
+        nodeId == self.NodeId ? RetireIfConfirmedAsync(static _ => true) : Task.CompletedTask;
 
-            asked.Remove(answered);
-        }
+    /// <summary>
+    /// Checks whether a peer has rejected this node because it was removed without being notified, and retires it if
+    /// so. Until a majority uses the new member list, the node stays, because its vote may still be needed.
+    /// </summary>
+    /// <returns>Whether this node was removed.</returns>
+    public Task<bool> RetireIfRemovedAsync()
+    {
+        // A node that is still joining is not listed either. The list remembers only the most recent removals.
+        var wasListed = IsListed || raft.IsDismissed(self.NodeId);
+        return RetireIfConfirmedAsync(found => found.IsListSettled && (found.IsRemoved || wasListed));
     }
 
     public async Task SuspendCandidacyAsync(long forMs, CancellationToken token)
@@ -119,14 +143,42 @@ internal sealed class LocalMember(
         }
     }
 
-    private async Task<bool> ConfirmsRemovalAsync(PeerLink link)
+    // A sender with a newer member list may have been added while this node was away, so it is not checked against this
+    // node's list. Otherwise it could not restart while this node downloads a checkpoint.
+    private string? RejectionOf(NodeReport report) =>
+        raft.IsDismissed(report.NodeId) ? $"Node '{report.Name}' was removed from its cluster."
+        : report.MembersVersion > raft.MembersVersion ? peers.Mismatch(report)
+        : peers.Rejection(report);
+
+    private async Task<bool> RetireIfConfirmedAsync(Func<FindMemberResponse, bool> isFinal)
+    {
+        var asked = peers.Others.Select(link => ConfirmsRemovalAsync(link, isFinal)).ToList();
+        while (asked.Count > 0)
+        {
+            // Do not wait for unreachable members once one member has confirmed.
+            var answered = await Task.WhenAny(asked);
+            if (await answered)
+            {
+                retire("This node was removed from its cluster.");
+                return true;
+            }
+
+            asked.Remove(answered);
+        }
+
+        return false;
+    }
+
+    // Checks the cluster ID too, because a node of another cluster may have taken over the member's address.
+    private async Task<bool> ConfirmsRemovalAsync(PeerLink link, Func<FindMemberResponse, bool> isFinal)
     {
         using var limit = new CallTimeout(Timeout, node.Time, CancellationToken.None);
         try
         {
             var found = await new PeerService.PeerServiceClient(link.Invoker).FindMemberAsync(
                 new FindMemberRequest { NodeId = self.NodeId }, cancellationToken: limit.Token);
-            return !found.IsListed && found.MembersVersion >= raft.MembersVersion;
+            return found.ClusterId == peers.ClusterId()?.ToString()
+                && !found.IsListed && found.MembersVersion >= raft.MembersVersion && isFinal(found);
         }
         catch (RpcException)
         {

@@ -11,7 +11,7 @@ namespace Sched.Server.Membership;
 
 /// <summary>
 /// Adds and removes members, one at a time, on the leader. A new node becomes a member only once it has caught up, so
-/// an interrupted change leaves no state behind: the caller retries with the next leader.
+/// the caller of an interrupted change can retry it with the next leader.
 /// </summary>
 internal sealed partial class MemberChanges(
     LocalNode node, LeaderRuntime runtime, PeerTable peers, IClusterLog raft, NodeReportBuilder reports,
@@ -39,13 +39,47 @@ internal sealed partial class MemberChanges(
 
     private string? Changing => Adding ?? _leaving;
 
+    /// <summary>The nodes that are waiting to become members, except for recently removed ones.</summary>
+    public IEnumerable<WaitingNodes.Entry> Waiting =>
+        peers.Waiting.Where(waiting => !raft.IsDismissed(waiting.Address.NodeId));
+
+    /// <summary>Like <see cref="AddAsync"/>, at the address that the waiting node of this name has reported.</summary>
+    public async Task<MemberChange> AddWaitingAsync(
+        string name, string replaces, string caller, CancellationToken token)
+    {
+        var known = await FindListedAsync(name, token);
+        if (Adding == name)
+        {
+            return _joining!.ToMessage();
+        }
+
+        if (known is null || !await IsRunningAsync(known))
+        {
+            var waiting = Waiting.FirstOrDefault(waiting => waiting.Address.Name == name)?.Address;
+            if (known is null || replaces == name)
+            {
+                var address = waiting ?? throw ApiErrors.NodeNotWaiting(name).ToException();
+                return await AddAsync(address with { NodeId = "" }, replaces, caller, token);
+            }
+
+            ApiErrors.ThrowIf(waiting is null ? null : ApiErrors.MemberHasLostItsDirectory(name));
+        }
+
+        return new MemberChange { IsDone = await DoMostGoByListAsync() };
+    }
+
     /// <summary>Starts to add a node, or returns the progress. Call this on the scheduler.</summary>
     /// <param name="member">The node.</param>
+    /// <param name="replaces">
+    /// The name of a member to remove first if it has the node's name or address; empty for none.
+    /// </param>
     /// <param name="caller">The caller, for the audit log.</param>
     /// <param name="token">Cancels the wait.</param>
-    public async Task<MemberChange> AddAsync(MemberAddress member, string caller, CancellationToken token)
+    public async Task<MemberChange> AddAsync(
+        MemberAddress member, string replaces, string caller, CancellationToken token)
     {
-        if (await FindListedAsync(member, token) is { } known)
+        if (await FindListedAsync(member.Name, token) is { } known
+            && (replaces != known.Name || (known with { NodeId = "" } == member && await IsRunningAsync(known))))
         {
             await ThrowIfOtherAsync(known, member);
 
@@ -69,8 +103,8 @@ internal sealed partial class MemberChanges(
             throw ApiErrors.ChangeInProgress(other).ToException();
         }
 
-        _joining ??= Begin(member, caller);
-        return new MemberChange { Bytes = _joining.Bytes, TotalBytes = _joining.TotalBytes };
+        _joining ??= Begin(member, replaces, caller);
+        return _joining.ToMessage();
     }
 
     /// <summary>
@@ -98,11 +132,16 @@ internal sealed partial class MemberChanges(
         _stopping.Dispose();
     }
 
-    private async Task<MemberAddress?> FindListedAsync(MemberAddress member, CancellationToken token)
+    private async Task<MemberAddress?> FindListedAsync(string name, CancellationToken token)
     {
         await runtime.BarrierAsync(token);
-        return peers.Members.FirstOrDefault(known => known.Name == member.Name);
+        return peers.Members.FirstOrDefault(known => known.Name == name);
     }
+
+    // Whether the member responds at its address with the data directory that it was added with.
+    private async Task<bool> IsRunningAsync(MemberAddress known) =>
+        peers.Find(known.Name) is not { } link
+        || (await link.IdentifyAsync(Timeout, _stopping.Token))?.NodeId == known.NodeId;
 
     // Throws unless the request matches the existing member exactly. Adding the same member again is allowed, because
     // the first response may have been lost. A node with a new data directory does not match: it has lost its votes and
@@ -159,15 +198,19 @@ internal sealed partial class MemberChanges(
 
     private Task<NodeReport?> AskAsync(PeerLink link) => link.AskAsync(reports.Make(), Timeout, _stopping.Token);
 
-    private JoinProgress Begin(MemberAddress member, string caller)
+    private JoinProgress Begin(MemberAddress member, string replaces, string caller)
     {
         Log.Adding(_logger, member.Name);
+        var outgoing = raft.Members.FirstOrDefault(old => old.Name == replaces
+            && (old.Name == member.Name || old.Raft.Equals(member.Raft) || old.Peer.Equals(member.Peer)));
         var joining = new JoinProgress(member);
-        joining.Ended = TakeInAsync(joining, caller);
+        joining.Ended = TakeInAsync(joining, outgoing, caller);
         return joining;
     }
 
-    private async Task TakeInAsync(JoinProgress joining, string caller)
+    // The outgoing member is removed only after the new node has been admitted and checked. The admission is on the new
+    // node's disk, so the next leader can tell that an interrupted replacement is unfinished.
+    private async Task TakeInAsync(JoinProgress joining, ClusterMember? outgoing, string caller)
     {
         var member = joining.Member;
         using var link = peers.Connect(member);
@@ -183,13 +226,14 @@ internal sealed partial class MemberChanges(
 
         // Stop if another leader has added the node in the meantime. It may have lost its data directory since, and
         // admitting it again could let it vote twice in one term.
-        while (await FindListedAsync(member, _stopping.Token) is null)
+        while (await FindListedAsync(member.Name, _stopping.Token) is not { } known || known.NodeId == outgoing?.NodeId)
         {
             var report = await AdmitAsync(client, request);
             if (report is not null)
             {
                 ThrowIfTaken(report.NodeId, member.Name);
                 ThrowIfOutdated(report, member.Name);
+                await MakeRoomAsync(outgoing, report, caller);
                 lastSeenAt = node.Time.GetTimestamp();
                 (joining.Bytes, joining.TotalBytes) = (report.FetchedBytes, report.TotalFetchBytes);
                 if (report.TotalFetchBytes == 0 && await ListAsync(member, report.NodeId))
@@ -211,6 +255,20 @@ internal sealed partial class MemberChanges(
         }
     }
 
+    private async Task MakeRoomAsync(ClusterMember? outgoing, NodeReport incoming, string caller)
+    {
+        if (outgoing is null || raft.Members.All(member => member.NodeId != outgoing.NodeId))
+        {
+            return;
+        }
+
+        ApiErrors.ThrowIf(incoming.NodeId == outgoing.NodeId
+            ? ApiErrors.CannotJoin(incoming.Name, "it is the member to be replaced. Empty its directory first")
+            : null);
+        await UnlistAsync(outgoing, caller);
+        await DismissAsync(outgoing);
+    }
+
     // A node with another member's ID would be mistaken for that member and removed along with it.
     private void ThrowIfTaken(string nodeId, string name)
     {
@@ -218,7 +276,7 @@ internal sealed partial class MemberChanges(
         {
             throw ApiErrors.CannotJoin(
                 name, $"its node ID, {nodeId}, belongs to another member or to a removed one. Stop it, empty its "
-                    + "directory, and start it without --bootstrap").ToException();
+                    + "directory, and start it again").ToException();
         }
     }
 
@@ -303,7 +361,7 @@ internal sealed partial class MemberChanges(
     }
 
     // Notifies the removed node, which would otherwise wait for a leader forever. An unreachable node learns of its
-    // removal on its next startup.
+    // removal when a member rejects it.
     private async Task DismissAsync(ClusterMember member)
     {
         using var link = peers.Connect(MemberAddress.Of(member));
@@ -349,6 +407,8 @@ internal sealed partial class MemberChanges(
         public long Bytes { get; set; }
 
         public long TotalBytes { get; set; }
+
+        public MemberChange ToMessage() => new() { Bytes = Bytes, TotalBytes = TotalBytes };
     }
 
     private static partial class Log

@@ -75,7 +75,11 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
         MemberAddress[] places = [member, .. await PlacesOfAsync(member)];
         lost.TriedAddresses = places;
         var answers = await Task.WhenAll(places.Select(place => IdentifyAsync(place, token)));
-        lost.HasLostDisk = answers.Any(node => node?.PendingName == member.Name);
+        if (places.Zip(answers).FirstOrDefault(pair => pair.Second?.PendingName == member.Name) is ({ } at, { } empty))
+        {
+            peers.RecordWaiting(at with { NodeId = empty.NodeId }, isAdmitted: false);
+        }
+
         if (places.Zip(answers).FirstOrDefault(pair => pair.Second?.NodeId == member.NodeId).First is not { } found
             || found == member)
         {

@@ -69,7 +69,7 @@ internal sealed class NodeReportBuilder(
             Version = BuildInfo.Version,
             LostLeases = status.LostLeases,
             ClusterId = peers.ClusterId()?.ToString() ?? "",
-            Forming = peers.ClusterId() is null && node.Settings.Bootstrap,
+            Forming = peers.ClusterId() is null && status.IsForming,
             UntrustedClockJumpMs = (long)status.UntrustedClockJump.TotalMilliseconds,
             NeedsTokens = node.Settings.NeedsTokens,
             IsCertificateExpired = Keys is { HaveEnded: true },

@@ -23,6 +23,9 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     /// <summary>True when this node does not belong to a cluster. Set by <see cref="Bootstrapper"/>.</summary>
     public bool IsOutside { get; set; }
 
+    /// <summary>True while this node offers to form a new cluster. Set by <see cref="Bootstrapper"/>.</summary>
+    public bool IsForming { get; set; }
+
     /// <summary>True while another process uses a copy of the directory. Set by <see cref="Bootstrapper"/>.</summary>
     public bool IsWaitingForCopy { get; set; }
 

@@ -9,7 +9,7 @@ namespace Sched.Server.Monitors;
 /// <summary>Monitors slowly developing problems: unreachable or lagging members, and an oversized log.</summary>
 internal sealed partial class ClusterMonitor(
     Replica node, NodeStatus status, PeerTable peers, IClusterView raft, LeaderRoute route, MemberChanges memberChanges,
-    ILoggerFactory loggers) : IMonitor
+    ReadinessCheck readiness, ILoggerFactory loggers) : IMonitor
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -56,7 +56,9 @@ internal sealed partial class ClusterMonitor(
         _checks.Run("members", LookAtMembers);
         _checks.Run("redundancy", _redundancy.Check);
         _checks.EndRound();
-        if (!_isReady && (HasCaughtUp || IsLeaderless))
+
+        // Check readiness in every round, so that the result does not depend on how often probes arrive.
+        if ((readiness.WhyNotReady() is null || IsLeaderless) && !_isReady)
         {
             _isReady = true;
             ServiceManager.NotifyReady();
@@ -92,13 +94,8 @@ internal sealed partial class ClusterMonitor(
             about: member);
     }
 
-    // Whether this node is the leader or has applied everything that the leader has committed. Readiness is reported
-    // only then, so that a rolling upgrade does not stop the next node too early.
-    private bool HasCaughtUp =>
-        node.IsLeading || peers.Find(route.Leader)?.Report?.CommitIndex <= raft.AppliedIndex;
-
-    // Whether there has been no leader for a while. The node then reports ready anyway. Otherwise, after a full cluster
-    // stop, an orchestrator would wait for the first node and never start the others.
+    // Whether there has been no leader for a while. The node then notifies systemd anyway. Otherwise, after a full
+    // cluster stop, a script would wait for the first node and never start the others.
     private bool IsLeaderless => node.Time.GetElapsedTime(_ledAt) >= LeaderlessMax;
 
     private void LookForLeader()

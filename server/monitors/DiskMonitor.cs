@@ -56,7 +56,7 @@ internal sealed partial class DiskMonitor(
         alerts.End(NodeAlerts.DiskLow);
     }
 
-    /// <summary>Requests a restart, because it will free enough space to download a checkpoint.</summary>
+    /// <summary>Requests a restart that deletes state, to make room for a checkpoint or after a removal.</summary>
     public void RequestRestart() => _restart.TrySetResult(false);
 
     /// <summary>

@@ -105,7 +105,9 @@ internal sealed partial class PeerExchange(
         }
         catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
         {
-            if (_rejections.GetValueOrDefault(link) != e.Status.Detail)
+            // The members also reject a node that is still catching up to join them, which is not an error.
+            if (!await member.RetireIfRemovedAsync() && member.IsListed
+                && _rejections.GetValueOrDefault(link) != e.Status.Detail)
             {
                 _rejections[link] = e.Status.Detail;
                 Log.Rejected(_logger, link.Member.Name, e.Status.Detail);

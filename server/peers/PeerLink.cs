@@ -31,11 +31,6 @@ internal sealed class PeerLink : IDisposable
     /// <summary>The addresses tried since the member became unreachable.</summary>
     public IReadOnlyList<MemberAddress> TriedAddresses { get; set; } = [];
 
-    /// <summary>
-    /// Whether the member has lost its disk: a node with its name and an empty directory is waiting at its address.
-    /// </summary>
-    public bool HasLostDisk { get; set; }
-
     /// <summary>True if the report is from this member, and not from another node at its address.</summary>
     public bool IsFrom(NodeReport report) =>
         report.Name == Member.Name && (Member.NodeId.Length == 0 || report.NodeId == Member.NodeId);
@@ -72,21 +67,24 @@ internal sealed class PeerLink : IDisposable
     {
         lock (_reportLock)
         {
-            (_report, HasLostDisk) = (report, false);
+            _report = report;
             _lastSeenAt = _time.GetTimestamp();
         }
     }
 
-    /// <summary>Requests a new report from the member. Null on timeout.</summary>
+    /// <summary>
+    /// Requests a new report from the member. Null on timeout, and if another node responds at the member's address.
+    /// </summary>
     public async Task<NodeReport?> AskAsync(NodeReport own, TimeSpan timeout, CancellationToken token)
     {
         var askedAt = _time.BootTicks();
         var report = await AskAsync((peer, options) => peer.ExchangeAsync(own, options), timeout, token);
-        if (report is not null)
+        if (report is null || !IsFrom(report))
         {
-            Clock.Record(askedAt, report.WallMs);
+            return null;
         }
 
+        Clock.Record(askedAt, report.WallMs);
         return report;
     }
 

@@ -14,6 +14,7 @@ internal sealed class PeerTable : IDisposable
 {
     private readonly NodeSettings _settings;
     private readonly Func<MemberAddress, PeerLink> _connect;
+    private readonly WaitingNodes _waiting;
 
     // Guards changes to the member list. Links to removed members are kept open in _former, because RPCs may still be
     // using them.
@@ -27,7 +28,7 @@ internal sealed class PeerTable : IDisposable
     public PeerTable(
         NodeSettings settings, TimeProvider time, PeerTls? tls, Func<MemberAddress, CallInvoker>? connect = null)
     {
-        _settings = settings;
+        (_settings, _waiting) = (settings, new WaitingNodes(time));
         _connect = member => new PeerLink(member, time, tls, connect?.Invoke(member));
         Update(settings.Members);
     }
@@ -39,6 +40,18 @@ internal sealed class PeerTable : IDisposable
 
     /// <summary>This node's cluster ID; null if it has none yet.</summary>
     public Func<Guid?> ClusterId { get; init; } = static () => null;
+
+    /// <summary>
+    /// The last report that a member of a cluster sent while this node had no member list; null if there was none.
+    /// </summary>
+    public NodeReport? LastCaller { get; set; }
+
+    /// <summary>The nodes that are waiting to become members.</summary>
+    public IEnumerable<WaitingNodes.Entry> Waiting =>
+        _waiting.All.Where(node => _members.All(member => member.NodeId != node.Address.NodeId));
+
+    /// <summary>Records that a node is waiting to become a member.</summary>
+    public void RecordWaiting(MemberAddress address, bool isAdmitted) => _waiting.Record(address, isAdmitted);
 
     /// <summary>Replaces the list. Members that stay keep their connection and their last report.</summary>
     public void Update(IReadOnlyList<MemberAddress> members)
@@ -108,15 +121,19 @@ internal sealed class PeerTable : IDisposable
 
     /// <summary>Members that have lost their disk and are running with an empty data directory.</summary>
     public IEnumerable<string> Empty() =>
-        Others.Where(static link => link is { IsReachable: false, HasLostDisk: true })
-            .Select(static link => link.Member.Name);
+        Unreachable().Intersect(Waiting.Select(static node => node.Address.Name));
 
     /// <summary>The address at which clients reach another member; null when it is unknown.</summary>
     public string? ApiAddressOf(string? name) =>
         Find(name)?.Report is { ApiAddress.Length: > 0 } report ? report.ApiAddress : null;
 
     /// <summary>Why this node rejects another node; null when it accepts it.</summary>
-    public string? Rejection(NodeReport report)
+    public string? Rejection(NodeReport report) => Mismatch(report) ?? (Find(report.Name) is null
+        ? $"Node '{report.Name}' is not a member of the cluster of '{_settings.Name}'."
+        : null);
+
+    /// <summary>Why another node cannot be in the same cluster as this node; null if it can.</summary>
+    public string? Mismatch(NodeReport report)
     {
         if (report.Format != FormatVersion.Current)
         {
@@ -136,9 +153,7 @@ internal sealed class PeerTable : IDisposable
                 + "of their data directories is left over from another cluster.";
         }
 
-        return Find(report.Name) is null
-            ? $"Node '{report.Name}' is not a member of the cluster of '{_settings.Name}'."
-            : null;
+        return null;
     }
 
     public void Dispose()

@@ -136,7 +136,7 @@ internal static class ApiErrors
 
     public static ApiError MemberHasLostItsDirectory(string name) => new(
         StatusCode.AlreadyExists, ErrorReason.MemberExists,
-        $"Node '{name}' is a member, but the node at its address has a new data directory. Replace it: schedctl "
+        $"Node '{name}' is a member, but has come back with a new data directory. Replace it: schedctl "
         + $"cluster replace {name}.", ("member", name));
 
     public static ApiError WorkerNotFound(string name) => new(
@@ -147,6 +147,11 @@ internal static class ApiErrors
     public static ApiError MemberNotFound(string name) => new(
         StatusCode.NotFound, ErrorReason.MemberNotFound,
         $"There is no member '{name}'. To see the names, run: schedctl cluster status.", ("member", name));
+
+    public static ApiError NodeNotWaiting(string name) => new(
+        StatusCode.NotFound, ErrorReason.MemberNotFound,
+        $"No node named '{name}' is waiting to join. Start it with an empty data directory and a member in its "
+        + $"settings, or give its address: {name}=HOST:RAFT-PORT:PEER-PORT.", ("member", name));
 
     /// <summary>The job cannot run again because another unfinished job holds its unique key.</summary>
     public static ApiError UniqueKeyTaken(string id) => new(
@@ -224,6 +229,10 @@ internal static class ApiErrors
     public static ApiError CannotJoin(string name, string why) => new(
         StatusCode.FailedPrecondition, ErrorReason.CannotJoin,
         $"Node '{name}' cannot become a member, because {why}.", ("member", name));
+
+    public static ApiError CannotInitialize(string name, string why) => new(
+        StatusCode.FailedPrecondition, ErrorReason.CannotJoin,
+        $"Node '{name}' cannot create a cluster, because {why}.", ("member", name));
 
     public static ApiError WouldLoseQuorum(string name, int staying, IReadOnlyCollection<string> unreachable) => new(
         StatusCode.FailedPrecondition, ErrorReason.WouldLoseQuorum,

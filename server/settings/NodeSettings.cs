@@ -48,6 +48,12 @@ internal sealed record NodeSettings
     /// <summary>The peer HOST:PORT of a member of the cluster to join. If null, this node waits to be added.</summary>
     public string? Join { get; init; }
 
+    /// <summary>Whether this node, as leader, replaces members that have lost their data directory.</summary>
+    public bool AutoReplace { get; init; }
+
+    /// <summary>Whether this node empties its data directory and waits after it is removed.</summary>
+    public bool ResetWhenRemoved { get; init; }
+
     /// <summary>True for a single node that has no peer address configured.</summary>
     public bool IsSingle { get; init; }
 

@@ -67,8 +67,10 @@ internal static class SettingKeys
     public const string Member = "member";
 
     /// <summary>
-    /// Set it on all members. The cluster forms when all are running, are empty and have the same member list. Without
-    /// it, an empty node waits until it is <see href="docs/operate/high-availability.md">added to a cluster</see>.
+    /// Set it on all members. The cluster forms when all are running, are empty and have the same member list. It can
+    /// stay set: an empty node that finds a cluster waits until it is
+    /// <see href="docs/operate/high-availability.md">added</see>, as it does without this setting. A node that lists no
+    /// other member cannot find one, so use <c>schedctl cluster init</c> there instead.
     /// </summary>
     public const string Bootstrap = "bootstrap";
 
@@ -78,6 +80,18 @@ internal static class SettingKeys
     /// <see href="docs/operate/high-availability.md">replaced</see>.
     /// </summary>
     public const string Join = "join";
+
+    /// <summary>
+    /// Set it on all nodes. The leader acts only while the other members have a quorum without that member. It also
+    /// finishes adding a node if a leader change interrupted that. It never adds a node that is merely waiting.
+    /// </summary>
+    public const string AutoReplace = "auto-replace";
+
+    /// <summary>
+    /// This includes a node that was removed while it was down. It gets a new node ID, and is not added again
+    /// automatically, so this setting cannot be combined with <c>--join</c>. A node whose state diverged still exits.
+    /// </summary>
+    public const string ResetWhenRemoved = "reset-when-removed";
 
     public const string ClusterName = "cluster-name";
 
@@ -203,9 +217,12 @@ internal static class SettingKeys
         new(HttpServes, "WHAT", "health", "What --http serves to remote hosts: health, metrics, or all. Use 'all' only "
             + "behind a TLS proxy, because --http is unencrypted."),
         new(Member, MemberAddress.Form, null, "A cluster member. Repeat it for each member, including this node."),
-        new(Bootstrap, "", null, "Bootstraps a new cluster from the given members. First start only."),
+        new(Bootstrap, "", null, "Bootstraps a new cluster from the given members, if all of them are empty."),
         new(BootstrapTokenFile, "FILE", null, "File with the first admin token of a new cluster."),
         new(Join, "HOST:PEER-PORT", null, "A member of the cluster to join if the data directory is empty."),
+        new(AutoReplace, "", null, "Replaces a member that has come back with an empty data directory."),
+        new(ResetWhenRemoved, "", null, "After removal from the cluster, empties the data directory and waits instead "
+            + "of exiting."),
         new(ClusterName, "NAME", "sched", "The cluster's name. Nodes of other clusters are rejected."),
         new(NoTokens, "", null, "Bootstraps a cluster without authentication, for demos and tests. Loopback only."),
         new(Socket, "PATH", "DATA/admin.sock", "A Unix socket for local administrators. It needs no API token."),

@@ -50,6 +50,8 @@ internal sealed class SettingsValidator(RawSettings raw)
             ReadMembers = raw.GetAll(SettingKeys.Member).Count == 0 ? null : ReadMembers,
             Bootstrap = raw.IsOn(SettingKeys.Bootstrap),
             Join = Join(),
+            AutoReplace = raw.IsOn(SettingKeys.AutoReplace),
+            ResetWhenRemoved = raw.IsOn(SettingKeys.ResetWhenRemoved),
             ApiCertificate = makesCertificate ? CertificateFiles.SelfIssuedIn(data) : ApiCertificate(),
             MakesCertificate = makesCertificate,
             CertificateNames = new AccessSettingsValidator(raw).CertificateNames(),
@@ -157,6 +159,13 @@ internal sealed class SettingsValidator(RawSettings raw)
                 + "of them.");
         }
 
+        if (text is not null && raw.IsOn(SettingKeys.ResetWhenRemoved))
+        {
+            _errors.Add(
+                $"With --{SettingKeys.Join} and --{SettingKeys.ResetWhenRemoved}, a removed node would add itself "
+                + "again. Use only one of them.");
+        }
+
         return text;
     }
 
@@ -211,7 +220,10 @@ internal sealed class SettingsValidator(RawSettings raw)
             _errors.Add($"--member: '{twice.Key}' is listed {twice.Count()} times.");
         }
 
-        foreach (var twice in members.Where(member => member.IsKnown).GroupBy(member => member.Raft)
+        // Compare the hosts as written. Two names resolve to one address while a DNS cache is out of date.
+        var hosts = raw.GetAll(SettingKeys.Member)
+            .Select(static text => text[(text.IndexOf('=', StringComparison.Ordinal) + 1)..text.LastIndexOf(':')]);
+        foreach (var twice in members.Zip(hosts).GroupBy(pair => pair.Second, pair => pair.First)
             .Where(group => group.Count() > 1))
         {
             _errors.Add($"--member: {string.Join(" and ", twice.Select(each => each.Name))} share {twice.Key}.");

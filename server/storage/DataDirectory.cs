@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Sched.Server.Settings;
 using Sched.Store.Disk;
 using Sched.Wire.Format;
 
@@ -16,8 +17,8 @@ internal sealed class DataDirectory : IDisposable
 
     private const string LockName = "lock";
     private const int WouldBlock = 11;
-    private const string Unfinished = "The restore of a backup into this directory was interrupted. Retry with "
-        + "another directory.";
+    private const string Unfinished = "The restore of a backup into this directory was interrupted. Run the "
+        + "restore again.";
 
     // JSON options for node.json. Unknown fields are ignored for forward compatibility. Missing fields are errors, to
     // catch corrupt field names, so any new field in FirstStartMarker needs a default value.
@@ -31,8 +32,11 @@ internal sealed class DataDirectory : IDisposable
     /// True if the directory was prepared by a restore or by schedd setup and the node has not been started yet. Such a
     /// node has no name or member list.
     /// </param>
+    /// <param name="IsRemoved">True if the directory was retired because its node was removed from the cluster.</param>
+    /// <param name="HasFoundCluster">See <see cref="DataDirectory.HasFoundCluster"/>.</param>
     private sealed record FirstStartMarker(
-        string NodeId, string Cluster, string Name, Guid? ClusterId, int Format, string? Retired, bool IsRestored);
+        string NodeId, string Cluster, string Name, Guid? ClusterId, int Format, string? Retired, bool IsRestored,
+        bool IsRemoved = false, bool HasFoundCluster = false);
 
     private DataDirectory(string path, FirstStartMarker firstStartMarker, FileStream taken)
     {
@@ -55,6 +59,16 @@ internal sealed class DataDirectory : IDisposable
     /// </summary>
     public bool IsRestored => _firstStartMarker.IsRestored;
 
+    /// <summary>
+    /// True if this node has found a cluster that it does not belong to, or was removed from one. It must not bootstrap
+    /// another, even while that cluster is unreachable.
+    /// </summary>
+    public bool HasFoundCluster => _firstStartMarker.HasFoundCluster;
+
+    /// <summary>True if a node has joined or formed a cluster in this directory. The node may be running.</summary>
+    public static bool HasCluster(string path) =>
+        System.IO.Path.Combine(path, MarkName) is var mark && File.Exists(mark) && Read(mark).ClusterId is not null;
+
     /// <summary>Creates a directory for a node. If it exists, it must be empty.</summary>
     public static string MakeNew(string path)
     {
@@ -69,14 +83,21 @@ internal sealed class DataDirectory : IDisposable
 
     /// <summary>
     /// Locks an empty directory for the first node of a new or restored cluster. Call <see cref="Restored"/> before
-    /// starting the node.
+    /// starting the node. What a waiting node or an interrupted restore has left counts as empty, because a container
+    /// may have no other way to delete it.
     /// </summary>
     public static DataDirectory OpenNew(string path)
     {
-        var full = MakeNew(path);
-        var marker = new FirstStartMarker(
-            Guid.NewGuid().ToString(), "", "", Guid.NewGuid(), FormatVersion.Current, Unfinished, IsRestored: false);
-        var directory = new DataDirectory(full, marker, Take(full));
+        var full = System.IO.Path.GetFullPath(path);
+        if (File.Exists(System.IO.Path.Combine(full, MarkName)) && TryOpenUnused(full) is { } unused)
+        {
+            unused.Change(NewRestoreMarker());
+            Clear(full);
+            return unused;
+        }
+
+        var marker = NewRestoreMarker();
+        var directory = new DataDirectory(MakeNew(full), marker, Take(full));
         Write(System.IO.Path.Combine(full, MarkName), marker);
         return directory;
     }
@@ -86,24 +107,10 @@ internal sealed class DataDirectory : IDisposable
     /// startup.
     /// </summary>
     public void Restored(Guid clusterId) => Change(
-        _firstStartMarker with { ClusterId = clusterId, Retired = null, IsRestored = true });
+        _firstStartMarker with { ClusterId = clusterId, Retired = null, IsRemoved = false, IsRestored = true });
 
     /// <summary>Deletes everything, so that the directory can be used for another attempt.</summary>
-    public void Empty()
-    {
-        foreach (var name in NamesIn(Path).ToArray())
-        {
-            var path = System.IO.Path.Combine(Path, name);
-            if (Directory.Exists(path))
-            {
-                Directory.Delete(path, recursive: true);
-            }
-            else
-            {
-                File.Delete(path);
-            }
-        }
-    }
+    public void Empty() => Delete(Path, NamesIn(Path));
 
     /// <summary>Records that this node has bootstrapped the restored cluster.</summary>
     public void Begun() => Change(_firstStartMarker with { IsRestored = false });
@@ -121,7 +128,9 @@ internal sealed class DataDirectory : IDisposable
         return new DataDirectory(full, Read(mark), Take(full));
     }
 
-    public static DataDirectory Open(string path, string cluster, string name)
+    /// <summary>Opens a node's directory, and creates it if it is missing.</summary>
+    /// <param name="resetsRemoved">Whether to empty the directory of a removed node, which gets a new node ID.</param>
+    public static DataDirectory Open(string path, string cluster, string name, bool resetsRemoved = false)
     {
         var full = System.IO.Path.GetFullPath(path);
         FileStream? taken = null;
@@ -129,6 +138,10 @@ internal sealed class DataDirectory : IDisposable
         {
             Directory.CreateDirectory(full);
             taken = Take(full);
+            if (resetsRemoved)
+            {
+                ResetIfRemoved(full, cluster, name);
+            }
 
             // Ignore files left by a process that was killed before it wrote node.json.
             var isEmpty = NamesIn(full).All(static name => name is LockName or (MarkName + ".tmp"));
@@ -150,7 +163,11 @@ internal sealed class DataDirectory : IDisposable
     public void Form(Guid clusterId) => Change(_firstStartMarker with { ClusterId = clusterId });
 
     /// <summary>Records why this directory must never be opened again.</summary>
-    public void Retire(string why) => Change(_firstStartMarker with { Retired = why });
+    public void Retire(string why, bool isRemoved = false) =>
+        Change(_firstStartMarker with { Retired = why, IsRemoved = isRemoved });
+
+    /// <summary>Sets <see cref="HasFoundCluster"/>.</summary>
+    public void RecordFoundCluster() => Change(_firstStartMarker with { HasFoundCluster = true });
 
     /// <summary>
     /// Throws if the state belongs to another cluster, which can happen if files were copied from another node.
@@ -174,6 +191,72 @@ internal sealed class DataDirectory : IDisposable
     {
         Write(System.IO.Path.Combine(Path, MarkName), firstStartMarker);
         Volatile.Write(ref _firstStartMarker, firstStartMarker);
+    }
+
+    private static FirstStartMarker NewRestoreMarker() => new(
+        Guid.NewGuid().ToString(), "", "", Guid.NewGuid(), FormatVersion.Current, Unfinished, IsRestored: false);
+
+    // Returns null if the directory holds a cluster's state.
+    private static DataDirectory? TryOpenUnused(string path)
+    {
+        var taken = Take(path);
+        try
+        {
+            var marker = Read(System.IO.Path.Combine(path, MarkName));
+            if (marker is not ({ ClusterId: null } or { Retired: Unfinished }))
+            {
+                return null;
+            }
+
+            var directory = new DataDirectory(path, marker, taken);
+            taken = null;
+            return directory;
+        }
+        finally
+        {
+            taken?.Dispose();
+        }
+    }
+
+    // Replaces node.json last. Until then it marks the directory as removed, so an interrupted reset is repeated.
+    private static void ResetIfRemoved(string directory, string cluster, string name)
+    {
+        var path = System.IO.Path.Combine(directory, MarkName);
+        if (File.Exists(path) && Read(path) is { IsRemoved: true } old && old.Cluster == cluster && old.Name == name)
+        {
+            Clear(directory);
+            Write(path, old with
+            {
+                NodeId = Guid.NewGuid().ToString(),
+                ClusterId = null,
+                Retired = null,
+                IsRemoved = false,
+                HasFoundCluster = true,
+            });
+        }
+    }
+
+    // Deletes a node's state. Keeps a generated cluster secret, which the node needs to join again.
+    private static void Clear(string directory)
+    {
+        var secret = System.IO.Path.GetFileName(GeneratedSecret.PathIn(directory));
+        Delete(directory, NamesIn(directory).Except([MarkName, LockName, secret]));
+        CheckedFile.FsyncPath(directory);
+    }
+
+    private static void Delete(string directory, IEnumerable<string> names)
+    {
+        foreach (var path in names.Select(name => System.IO.Path.Combine(directory, name)).ToArray())
+        {
+            if (Directory.Exists(path))
+            {
+                Directory.Delete(path, recursive: true);
+            }
+            else
+            {
+                File.Delete(path);
+            }
+        }
     }
 
     // Ignores lost+found, because the data directory may be a mount point.
@@ -213,7 +296,7 @@ internal sealed class DataDirectory : IDisposable
         {
             throw new DataDirectoryException(
                 $"{marker.Retired} To use this node again, empty its directory '{directory}', "
-                + "start it without --bootstrap, and add it: schedctl cluster add.")
+                + "start it, and add it: schedctl cluster add.")
             {
                 IsRetired = true,
             };

@@ -19,6 +19,8 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
     /// <remarks><see href="docs/operate/high-availability.md">Replace the node</see>, starting it empty.</remarks>
     public const int RetiredCode = 71;
 
+    private int _isRemoved;
+
     public void FailStop(string why) => exit(why, FailStopCode);
 
     /// <summary>Exits once the task has ended, even if it fails.</summary>
@@ -38,6 +40,23 @@ internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit
     {
         directory.Retire(why);
         exit(why, RetiredCode);
+    }
+
+    /// <summary>Retires the directory of a node that was removed from its cluster. Further calls do nothing.</summary>
+    /// <param name="why">The reason to record.</param>
+    /// <param name="restart">Restarts the node in this process, which resets it; null to exit instead.</param>
+    public void RetireRemoved(string why, Action? restart)
+    {
+        if (Interlocked.Exchange(ref _isRemoved, 1) == 0)
+        {
+            directory.Retire(why, isRemoved: true);
+            if (restart is null)
+            {
+                exit($"{why} To use it again, empty its directory and add it: schedctl cluster add.", RetiredCode);
+            }
+
+            restart?.Invoke();
+        }
     }
 
     /// <summary>

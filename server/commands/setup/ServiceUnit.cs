@@ -34,6 +34,11 @@ internal static class ServiceUnit
             + $"enable --now {Name}", "systemctl", "enable", "--now", "--quiet", Name);
     }
 
+    /// <summary>Restarts the unit, or starts it if it is stopped.</summary>
+    public static Task RestartAsync() => RunAsync(
+        $"The settings were changed, but the node failed to start. Check 'journalctl -u {Name}'.",
+        "systemctl", "restart", Name);
+
     private static async Task RunAsync(string failure, string program, params string[] words)
     {
         using var process = Process.Start(new ProcessStartInfo(program, words)

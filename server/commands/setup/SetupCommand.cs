@@ -12,7 +12,8 @@ namespace Sched.Server.Commands;
 
 /// <summary>
 /// <c>schedd setup</c>: sets up this machine as the first node of a cluster, or as an additional node with
-/// <c>--join</c>. It writes the settings last and never modifies an existing file.
+/// <c>--join</c>. It writes the settings last. On a machine that is already set up, it only changes which member an
+/// empty node asks to join.
 /// </summary>
 internal static class SetupCommand
 {
@@ -68,7 +69,8 @@ internal static class SetupCommand
 
     private static async Task SetUpAsync(SetupOptions options, Terminal terminal)
     {
-        if (File.Exists(options.Config))
+        var isConfigured = File.Exists(options.Config);
+        if (isConfigured && options.Join is null)
         {
             throw new InvalidDataException(
                 $"A node is already configured in {options.Config}. Nothing was changed.");
@@ -81,6 +83,12 @@ internal static class SetupCommand
         }
 
         var member = options.Join is { } join ? FindMember(join) : null;
+        if (isConfigured)
+        {
+            await terminal.Output.WriteLineAsync(await RejoinSetup.RunAsync(options, member!, isService));
+            return;
+        }
+
         var address = LocalAddress.Find(options.Address, member?.Address, terminal);
         DataDirectory.MakeNew(options.Data);
         MakeDirectory(Path.GetDirectoryName(options.Config)!);

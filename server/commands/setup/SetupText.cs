@@ -5,23 +5,26 @@ namespace Sched.Server.Commands;
 /// <summary>The final output of <c>schedd setup</c>, with the next steps.</summary>
 internal static class SetupText
 {
-    public static string Of(SetupOptions options, IPAddress address, bool isRunning)
-    {
-        var start = isRunning ? "" : $"\n\nStart it:  schedd --config {options.Config}";
-        var status = options.IsForMachine
-            ? "schedctl cluster status"
-            : $"schedctl --socket {Path.Combine(options.Data, "admin.sock")} cluster status";
-        return options.Join is null
-            ? $"""
-                {options.Name} is the first node, at {address}. For three nodes, run on two other machines:
+    public static string Of(SetupOptions options, IPAddress address, bool isRunning) => options.Join is null
+        ? $"""
+            {options.Name} is the first node, at {address}. For three nodes, run on two other machines:
 
-                    apt install ./sched_*.deb
-                    schedd setup --join {address}
+                apt install ./sched_*.deb
+                schedd setup --join {address}
 
-                They prompt for the cluster secret, which is in {options.SecretFile}.
-                On this machine root needs no token:  {status}{start}
-                """
-            : $"{options.Name} is joining the cluster at {options.Join}. It is a member once '{status}' lists "
-                + $"it.{start}";
-    }
+            They prompt for the cluster secret, which is in {options.SecretFile}.
+            On this machine root needs no token:  {StatusCommand(options)}{StartHint(options, isRunning)}
+            """
+        : Joining(options, isRunning);
+
+    public static string Joining(SetupOptions options, bool isRunning) =>
+        $"{options.Name} is joining the cluster at {options.Join}. It is a member once '{StatusCommand(options)}' "
+        + $"lists it.{StartHint(options, isRunning)}";
+
+    private static string StartHint(SetupOptions options, bool isRunning) =>
+        isRunning ? "" : $"\n\nStart it:  schedd --config {options.Config}";
+
+    private static string StatusCommand(SetupOptions options) => options.IsForMachine
+        ? "schedctl cluster status"
+        : $"schedctl --socket {Path.Combine(options.Data, "admin.sock")} cluster status";
 }

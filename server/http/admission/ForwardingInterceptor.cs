@@ -23,7 +23,8 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
     private static readonly string[] ServedAnywhere =
     [
         "/sched.v1.ClusterService/GetCluster", "/sched.v1.AlertService/ClearAlert",
-        "/sched.v1.AccessService/GetCurrentToken", "/grpc.health.v1.Health/Check",
+        "/sched.v1.AccessService/GetCurrentToken", "/sched.v1.ClusterService/InitCluster",
+        "/grpc.health.v1.Health/Check",
     ];
 
     // The request header that allows a stale read, and the response header with the state's age in milliseconds.

@@ -67,8 +67,8 @@ internal sealed class PeerAuthenticator(NodeSettings settings, IClusterLog raft)
         {
             { IsTrusted: false } => $"Node '{settings.Name}' no longer trusts this node's certificate.",
             _ when !mayBeRemoved && certificate.Names.Any(raft.IsDismissed) =>
-                "This node was removed from its cluster. To use it again, empty its directory, start it without "
-                + "--bootstrap, and add it: schedctl cluster add.",
+                "This node was removed from its cluster. To use it again, empty its directory, start it, "
+                + "and add it: schedctl cluster add.",
             _ => null,
         };
 }

@@ -77,7 +77,7 @@ public sealed class PeerTransportTests
 
         var answer = await AskAsync(node, TlsOf(_secret, newcomer.NodeId), Greeting(newcomer));
 
-        MessageAssert.Has(Text(answer), "--bootstrap", "schedctl cluster add");
+        MessageAssert.Has(Text(answer), "schedctl cluster add");
         await newcomer.DisposeAsync();
     }
 

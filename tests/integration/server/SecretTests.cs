@@ -83,8 +83,8 @@ public sealed class SecretTests
         gone.Start([.. cluster.Members, .. secret]);
 
         var end = await gone.Process.EndAsync();
-        Assert.Equal(1, end.ExitCode);
-        MessageAssert.HasLine(end.Error, "--bootstrap", "schedctl cluster add");
+        Assert.Equal(71, end.ExitCode);
+        MessageAssert.HasLine(end.Error, "schedctl cluster add");
         Assert.Null(await leader.SubmitAsync("without it"));
     }
 

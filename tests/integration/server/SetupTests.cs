@@ -68,6 +68,15 @@ public sealed class SetupTests : IDisposable
         LoseDisk("n1");
         Start("n1");
         await _nodes["n1"].LogsAsync(LogEvent.WaitingToBeAdded);
+
+        // As after a restore on another node, n1 is empty and not a member. Setup points it at a member.
+        using var remove = new RunningProgram(
+            Checkout.Schedctl, ["--socket", SocketOf("n2"), "cluster", "remove", "n1"]);
+        Assert.Equal(0, (await remove.EndAsync()).ExitCode);
+        Assert.Equal(1, (await RunAsync("n2", SecretFile, "--join", $"{_net}.3")).ExitCode);
+        await SetUpAsync("n1", "--join", $"{_net}.2");
+        Start("n1");
+        await ThereAreAsync("n1", "n2", "n3");
     }
 
     [Fact]

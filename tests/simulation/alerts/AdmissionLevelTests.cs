@@ -59,7 +59,7 @@ public sealed class AdmissionLevelTests : IDisposable
 
     private void Add() => _leader.Run(async () =>
     {
-        await _changes.AddAsync(NewMember, "test", CancellationToken.None);
+        await _changes.AddAsync(NewMember, replaces: "", "test", CancellationToken.None);
         await _leader.PauseAsync(TimeSpan.FromSeconds(1));
     });
 

@@ -46,6 +46,7 @@ public sealed class JsonFieldTests
     [InlineData("namespace delete n --yes")]
     [InlineData("queue delete q --yes")]
     [InlineData("cluster secret")]
+    [InlineData("cluster init")]
     [InlineData("cluster remove n1")]
     [InlineData("cluster transfer")]
     [InlineData("job get rejected")]
@@ -123,6 +124,8 @@ public sealed class JsonFieldTests
         "PutQueue" or "PauseQueue" => new PutQueueResponse(),
         "PutNamespace" => new PutNamespaceResponse(),
         "DeleteQueue" or "DeleteNamespace" => new Deletion { IsDone = true },
+        "GetCluster" => new Cluster(),
+        "InitCluster" => new InitClusterResponse(),
         "RemoveMember" => new MemberChange { IsDone = true },
         _ => new TransferLeadershipResponse { Leader = "n2" },
     };

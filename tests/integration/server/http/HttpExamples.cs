@@ -85,6 +85,7 @@ internal static class HttpExamples
         ("DeleteNamespace", """{"name": "shop", "validate_only": true}"""),
         ("GetCluster", "{}"),
         ("AcceptTime", "{}"),
+        ("InitCluster", "{}"),
         ("AddMember", """{"name": "n9", "raft_address": "127.0.0.1:1", "peer_address": "127.0.0.1:2"}"""),
         ("RemoveMember", """{"name": "n9"}"""),
         ("TransferLeadership", """{"name": "n9"}"""),

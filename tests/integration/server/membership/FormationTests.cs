@@ -74,20 +74,8 @@ public sealed class FormationTests
         lost.Process.Kill();
         Directory.Delete(lost.Directory, recursive: true);
 
-        // A node that lost its data and restarts with --bootstrap must exit when it finds that the cluster already
-        // exists.
+        // Even with --bootstrap, the node only waits and does not count as a member.
         lost.Start([.. cluster.Members, "--bootstrap"]);
-        var rejected = await lost.Process.EndAsync();
-        Assert.Equal(CouldNotStart, rejected.ExitCode);
-        MessageAssert.Has(rejected.Error, cluster[1].ReadClusterId(), lost.Directory, "--bootstrap");
-
-        // On a node that still has its data directory, --bootstrap has no effect.
-        cluster[1].Process.Kill();
-        cluster[1].Start([.. cluster.Members, "--bootstrap"]);
-        await cluster[1].Process.LogsAsync(LogEvent.BootstrapIgnored);
-
-        // Without --bootstrap the node runs, but does not count as a member.
-        lost.Start(cluster.Members);
         await lost.Process.LogsAsync(LogEvent.WaitingToBeAdded);
         await lost.Process.LogsAsync(LogEvent.NodeStarted);
         Assert.False(await ListensAsync(lost));
@@ -103,6 +91,10 @@ public sealed class FormationTests
 
         lost.Process.Signal(UnixSignal.Terminate);
         Assert.Equal(0, (await lost.Process.EndAsync()).ExitCode);
+
+        // It remembers the cluster, so it does not bootstrap another even if no other member is in its settings.
+        lost.Start("--bootstrap");
+        await lost.Process.LogsAsync(LogEvent.WaitingToBeAdded);
     }
 
     [Fact]

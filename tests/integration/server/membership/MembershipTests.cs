@@ -106,7 +106,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public async Task A_member_that_lost_its_disk_is_replaced()
+    public async Task A_member_that_lost_its_disk_is_replaced_at_its_new_address()
     {
         using var cluster = await ScheddCluster.StartAsync(3, Often);
         var leader = await cluster.LeaderAsync();
@@ -116,12 +116,20 @@ public sealed class MembershipTests
         Directory.Delete(lost.Directory, recursive: true);
         lost.Start([.. cluster.Members, .. Often]);
         await lost.Process.LogsAsync(LogEvent.WaitingToBeAdded);
-
         Assert.Contains($"cluster replace {lost.Name}", await RunAsync(leader, "cluster", "add", lost.Membership), Is);
+
+        // The empty node responds at the member's address, but must not count toward the quorum.
+        var other = cluster.Nodes.First(node => node != leader && node != lost);
+        MessageAssert.Has(await RunAsync(leader, "cluster", "remove", other.Name), "WOULD_LOSE_QUORUM", lost.Name);
+
+        lost.Move();
+        lost.Start([.. cluster.Members, "--bootstrap", .. Often]);
+        await lost.Process.LogsAsync(LogEvent.WaitingToBeAdded);
+        Assert.Equal("", await RunAsync(leader, "cluster", "replace", lost.Name));
         Assert.Equal("", await RunAsync(leader, "cluster", "replace", lost.Name));
 
         await FollowsAsync(lost, leader);
-        cluster.Nodes.First(node => node != leader && node != lost).Process.Kill();
+        other.Process.Kill();
         await SubmitAsync(leader, "with it", 10);
         await MustHaveAsync(lost, "j", 150);
     }
@@ -140,7 +148,7 @@ public sealed class MembershipTests
         Assert.Equal(71, (await gone.Process.EndAsync()).ExitCode);
         gone.Start(cluster.Members);
         Assert.Equal(71, (await gone.Process.EndAsync()).ExitCode);
-        MessageAssert.HasLine((await gone.Process.EndAsync()).Error, "--bootstrap", "schedctl cluster add");
+        MessageAssert.HasLine((await gone.Process.EndAsync()).Error, "schedctl cluster add");
         await MustHaveAsync(fresh, "j", 100);
     }
 
@@ -179,9 +187,9 @@ public sealed class MembershipTests
         await leader.Process.LogsAsync(LogEvent.AddingMember, "n5");
         await RejectedAsync(["CHANGE_IN_PROGRESS", "n5"], "cluster", "remove", "n2");
         await waiting;
-        await RejectedAsync(["MEMBER_NOT_FOUND", "n9"], "cluster", "remove", "n9");
+        await RejectedAsync(["CANNOT_JOIN", "n1"], "cluster", "replace", "n2", $"n2={outsiders[0].Membership[3..]}");
         await RejectedAsync(["MEMBER_NOT_FOUND", "n9"], "cluster", "transfer", "n9");
-        await RejectedAsync(["NAME=HOST:RAFT-PORT:PEER-PORT"], "cluster", "add", "n4");
+        await RejectedAsync(["NAME=HOST:RAFT-PORT:PEER-PORT"], "cluster", "add", "n4:1");
 
         var unreachable = cluster.Nodes.First(node => node != leader);
         unreachable.Process.Kill();

@@ -24,11 +24,10 @@ public sealed class MemberCommandTests
     }
 
     [Theory]
-    [InlineData("cluster add n4")]
+    [InlineData("cluster add n4 n5:7071")]
     [InlineData("cluster add =10.0.0.4:1:2")]
     [InlineData("cluster add n4=7071:7072")]
     [InlineData("cluster replace n1 n4:7071")]
-    [InlineData("cluster replace n9")]
     public async Task An_invalid_node_is_rejected_before_anything_changes(string line)
     {
         Assert.Equal(2, await _terminal.RunAsync(line));
@@ -37,16 +36,16 @@ public sealed class MemberCommandTests
     }
 
     [Theory]
-    [InlineData("cluster replace n1", "remove n1", "add n1 10.0.0.1:7071 10.0.0.1:7072")]
-    [InlineData("cluster replace n1 n1=10.0.0.9:1:2", "remove n1", "add n1 10.0.0.9:1 10.0.0.9:2")]
-    [InlineData("cluster replace n1 n4=10.0.0.1:7071:9", "remove n1", "add n4 10.0.0.1:7071 10.0.0.1:9")]
-    [InlineData("cluster replace n1 n4=10.0.0.4:1:2", "add n4 10.0.0.4:1 10.0.0.4:2", "remove n1")]
-    public async Task A_replacement_is_added_first_unless_its_name_or_address_is_taken(
-        string line, string first, string second)
+    [InlineData("cluster add n4 n5", "add n4|add n5")]
+    [InlineData("cluster remove n1 n2", "remove n2|remove n1")]
+    [InlineData("cluster replace n1", "add n1   n1")]
+    [InlineData("cluster replace n1 n1=10.0.0.9:1:2", "add n1 10.0.0.9:1 10.0.0.9:2 n1")]
+    [InlineData("cluster replace n1 n4=10.0.0.4:1:2", "add n4 10.0.0.4:1 10.0.0.4:2 n1|remove n1")]
+    public async Task Nodes_are_added_first_and_reachable_members_are_removed_last(string line, string calls)
     {
         _rejectedWhileCopying = 0;
         Assert.Equal(0, await _terminal.RunAsync(line));
-        Assert.Equal([first, second], _calls);
+        Assert.Equal(calls.Split('|'), _calls);
     }
 
     [Fact]
@@ -64,7 +63,7 @@ public sealed class MemberCommandTests
         {
             case "AddMember":
                 var add = call.Request<AddMemberRequest>();
-                _calls.Add($"add {add.Name} {add.RaftAddress} {add.PeerAddress}");
+                _calls.Add($"add {add.Name} {add.RaftAddress} {add.PeerAddress} {add.Replaces}".TrimEnd());
                 return new MemberChange { IsDone = _rejectedWhileCopying-- <= 0, Bytes = 1, TotalBytes = 2 };
             case "RemoveMember":
                 _calls.Add($"remove {call.Request<RemoveMemberRequest>().Name}");
@@ -81,6 +80,7 @@ public sealed class MemberCommandTests
                         new Member
                         {
                             Name = "n1",
+                            IsReachable = true,
                             RaftAddress = "10.0.0.1:7071",
                             PeerAddress = "10.0.0.1:7072",
                         },

@@ -1,0 +1,65 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Sched.Server.Settings;
+using Sched.Server.Storage;
+
+namespace Sched.Server.Commands;
+
+/// <summary>
+/// <c>schedd setup --join</c> on a machine that is already set up and has an empty data directory, for example after
+/// another node has restored a backup. The node keeps its name, addresses and cluster secret.
+/// </summary>
+internal static class RejoinSetup
+{
+    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true };
+
+    private static readonly JsonDocumentOptions Lenient =
+        new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+
+    /// <summary>Points the node at a member, and returns the text to print.</summary>
+    /// <exception cref="InvalidDataException">The node cannot join. Nothing was changed.</exception>
+    public static async Task<string> RunAsync(SetupOptions options, IPEndPoint member, bool isService)
+    {
+        var settings = Read(options.Config);
+        var (name, data) = (TextOf(SettingKeys.Name), TextOf(SettingKeys.Data));
+        if (DataDirectory.HasCluster(data))
+        {
+            throw new InvalidDataException(
+                $"A node is already configured in {options.Config}, and its directory '{data}' belongs to a cluster. "
+                + "Nothing was changed. If you no longer need its data, stop it, empty the directory, and retry.");
+        }
+
+        var secrets = new NodeKeyFiles { Secret = TextOf(SettingKeys.SecretFile) }.ReadSecrets();
+        await JoinPreflight.CheckAsync(member, name, secrets);
+        settings.Remove(SettingKeys.Bootstrap);
+        settings[SettingKeys.Join] = SetupSettingsWriter.PeerOf(options.Join!);
+
+        // Write in place, so that the file keeps its owner and permissions.
+        await File.WriteAllTextAsync(options.Config, settings.ToJsonString(Readable) + "\n");
+        if (isService)
+        {
+            await ServiceUnit.RestartAsync();
+        }
+
+        return SetupText.Joining(options with { Name = name, Data = data }, isService);
+
+        string TextOf(string key) => settings[key] is JsonValue value && value.TryGetValue(out string? text)
+            ? text
+            : throw new InvalidDataException(
+                $"A node is already configured in {options.Config}, without the setting '{key}'. Nothing was changed. "
+                + "Start it with an empty directory, and add it: schedctl cluster add.");
+    }
+
+    private static JsonObject Read(string path)
+    {
+        try
+        {
+            return JsonNode.Parse(File.ReadAllText(path), documentOptions: Lenient) as JsonObject ?? [];
+        }
+        catch (JsonException e)
+        {
+            throw new InvalidDataException($"{path} is not valid JSON: {e.Message} Nothing was changed.", e);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+using Sched.Raft;
+using Sched.Server.Settings;
+using Sched.V1;
+
+namespace Sched.Server.Membership;
+
+/// <summary>
+/// Decides whether this node is ready, for <c>/health/ready</c>, the gRPC health service and systemd. A ready node is a
+/// member that has caught up with its leader, so a rolling restart can stop the next node.
+/// </summary>
+internal sealed class ReadinessCheck(
+    LocalNode self, Replica node, NodeStatus status, LeaderRoute route, IClusterLog raft)
+{
+    private readonly CatchUpTracker _catchUp = new(node.Time);
+
+    /// <summary>Returns null if the node is ready. Call this every few seconds, because it samples the lag.</summary>
+    public string? WhyNotReady() => status switch
+    {
+        { IsStopping: true } => "this node is shutting down",
+        { Disk.IsHung: true } => "this node's disk is not responding",
+        _ when node.IsLeading => WhyBehind(raft.AppliedIndex),
+        _ when route.Look() is { Leader: { IsReachable: true, Report: { } report } } => WhyNotFollowing(report),
+        _ => route.NoLeader().Message,
+    };
+
+    // Until a new leader reports that it is serving, its commit index may be too low to compare with.
+    private string? WhyNotFollowing(NodeReport leader) =>
+        raft.Members.All(member => member.NodeId != self.NodeId)
+            ? "this node is not a member yet"
+            : WhyBehind(leader.IsLeader ? leader.CommitIndex : null);
+
+    private string? WhyBehind(long? commitIndex)
+    {
+        var isFetching = !node.IsLeading && raft.FetchProgress.TotalBytes > 0;
+        var applied = raft.AppliedIndex;
+        return _catchUp.IsCaughtUp(applied, commitIndex, isFetching) ? null
+            : isFetching ? "this node is downloading a checkpoint"
+            : $"this node is catching up with the leader, and has applied entry {applied}";
+    }
+}
