@@ -23,7 +23,7 @@ internal sealed partial class WorkerEndpoint(
     // The open worker streams and the tasks that serve them. Used only on the scheduler.
     private readonly Dictionary<WorkerConnection, Task> _connections = [];
 
-    private readonly WorkerRelay _relay = new(route);
+    private readonly WorkerRelay _relay = new(route, node.Time);
 
     /// <summary>The number of open worker streams. Any thread may read it.</summary>
     public int ConnectionCount => _connections.Count;
@@ -43,7 +43,7 @@ internal sealed partial class WorkerEndpoint(
             try
             {
                 await (_relay.LeaderFor(context) is { } leader
-                    ? _relay.RunAsync(leader, requests, responses, context)
+                    ? _relay.RunAsync(client, leader, requests, responses, context)
                     : ServeAsync(client, requests, responses, context));
             }
             finally

@@ -11,7 +11,7 @@ namespace Sched.Server.Workers;
 /// Passes a worker's stream to the leader and back. A follower normally redirects a worker, but a worker behind a load
 /// balancer may be unable to reach the leader's own address. The leader authorizes the stream again.
 /// </summary>
-internal sealed class WorkerRelay(LeaderRoute route)
+internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
 {
     // The leader's messages are passed on without being parsed.
     private static readonly Method<WorkerMessage, byte[]> Work = new(
@@ -20,6 +20,13 @@ internal sealed class WorkerRelay(LeaderRoute route)
         nameof(Work),
         Marshallers.Create(static message => message.ToByteArray(), WorkerMessage.Parser.ParseFrom),
         Marshallers.Create(static bytes => bytes, static bytes => bytes));
+
+    // The leader drops a worker that does not read. A blocked relay would not notice that, so it needs its own limit.
+    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(30);
+
+    // The streams of one client share a connection, so that a fleet does not flood the leader with handshakes, and so
+    // that it cannot hold up other clients or the traffic between the nodes. Used only on the scheduler.
+    private readonly Dictionary<(string Client, CancellationToken Left), (PeerLink Link, int Streams)> _links = [];
 
     // Ends each open stream. Used only on the scheduler.
     private readonly HashSet<CancellationTokenSource> _open = [];
@@ -45,14 +52,38 @@ internal sealed class WorkerRelay(LeaderRoute route)
 
     /// <summary>Relays until either side closes the stream, the leader changes or this node stops.</summary>
     public async Task RunAsync(
+        string client,
         (PeerLink Leader, CancellationToken Left) target,
         IAsyncStreamReader<WorkerMessage> requests,
         IServerStreamWriter<Action<ProtobufOutput>> responses,
         ServerCallContext context)
     {
-        // Each stream has its own connection, so that a slow worker cannot hold up the traffic between the nodes.
-        using var link = route.Connect(target.Leader);
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, target.Left);
+        var key = (client, target.Left);
+        var (link, streams) = _links.TryGetValue(key, out var open) ? open : (route.Connect(target.Leader), 0);
+        _links[key] = (link, streams + 1);
+        try
+        {
+            await RelayAsync(link, target.Left, requests, responses, context);
+        }
+        finally
+        {
+            _links[key] = (link, _links[key].Streams - 1);
+            if (_links[key].Streams == 0)
+            {
+                _links.Remove(key);
+                link.Dispose();
+            }
+        }
+    }
+
+    private async Task RelayAsync(
+        PeerLink link,
+        CancellationToken left,
+        IAsyncStreamReader<WorkerMessage> requests,
+        IServerStreamWriter<Action<ProtobufOutput>> responses,
+        ServerCallContext context)
+    {
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, left);
         using var call = link.Invoker.AsyncDuplexStreamingCall(
             Work, host: null, new CallOptions(CallerHeaders.Forward(context), cancellationToken: ended.Token));
         _open.Add(ended);
@@ -64,10 +95,15 @@ internal sealed class WorkerRelay(LeaderRoute route)
             {
                 var message = call.ResponseStream.Current;
                 await responses.WriteAsync(output => output.Append(message), CancellationToken.None)
-                    .WaitAsync(ended.Token);
+                    .WaitAsync(WriteTimeout, time, ended.Token);
             }
         }
-        catch (Exception e) when (e is RpcException or OperationCanceledException)
+        catch (TimeoutException)
+        {
+            throw ApiErrors.NotReading($"The worker has not read a message for {WriteTimeout.TotalSeconds} s.")
+                .ToException();
+        }
+        catch (Exception e) when (e is RpcException or OperationCanceledException or ObjectDisposedException)
         {
             context.CancellationToken.ThrowIfCancellationRequested();
             throw (e is RpcException failed ? LeaderRoute.ErrorFromLeader(failed) : null)
@@ -84,23 +120,28 @@ internal sealed class WorkerRelay(LeaderRoute route)
         IAsyncStreamReader<WorkerMessage> requests, AsyncDuplexStreamingCall<WorkerMessage, byte[]> call,
         CancellationToken token)
     {
+        var isReading = true;
         try
         {
             while (await requests.MoveNext(token))
             {
+                isReading = false;
                 await call.RequestStream.WriteAsync(requests.Current, CancellationToken.None);
+                isReading = true;
             }
 
+            isReading = false;
             await call.RequestStream.CompleteAsync();
         }
-        catch (Exception e) when (e is RpcException or InvalidOperationException or OperationCanceledException)
+        catch (Exception e) when (e is RpcException or InvalidOperationException or OperationCanceledException
+            or IOException)
         {
-            // One side has closed the stream. The loop that reads the leader's messages reports why.
-        }
-        catch (IOException)
-        {
-            // The worker's connection broke, or its message is malformed.
-            call.Dispose();
+            // If the worker's side failed, end the call, because no ack would reach the leader. If the leader's side
+            // failed, the loop that reads its messages reports why.
+            if (isReading)
+            {
+                call.Dispose();
+            }
         }
     }
 }

@@ -13,7 +13,6 @@ internal sealed class Relay : IDisposable
     private static readonly TimeProvider Time = TimeProvider.System;
 
     private readonly TcpListener _listener;
-    private readonly IPEndPoint _node;
     private readonly CancellationTokenSource _stopping = new();
 
     // Guards _freeAt, the time when the link is next free.
@@ -26,11 +25,14 @@ internal sealed class Relay : IDisposable
     /// <param name="node">The address on which the node listens.</param>
     public Relay(IPEndPoint at, IPEndPoint node)
     {
-        (_listener, _node) = (new TcpListener(at), node);
+        (_listener, Node) = (new TcpListener(at), node);
         _listener.Server.ReceiveBufferSize = BufferBytes;
         _listener.Start();
         _ = AcceptAsync();
     }
+
+    /// <summary>The node that receives new connections.</summary>
+    public IPEndPoint Node { get; set; }
 
     /// <summary>The bandwidth to the node in bytes per second; 0 for unlimited.</summary>
     public int BytesPerSecond { get; set; }
@@ -88,7 +90,7 @@ internal sealed class Relay : IDisposable
 
         try
         {
-            await to.ConnectAsync(_node, _stopping.Token);
+            await to.ConnectAsync(Node, _stopping.Token);
             await Task.WhenAny(
                 cut,
                 CopyAsync(from.GetStream(), to.GetStream(), isToNode: true),

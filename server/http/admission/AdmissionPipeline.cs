@@ -26,7 +26,7 @@ internal static class AdmissionPipeline
             context.Features.Set(RequestClassifier.Classify(context));
             return next(context);
         });
-        application.Use(RequestRecorder.RecordAsync);
+        application.Use(services.GetRequiredService<RequestRecorder>().RecordAsync);
         application.Use(AbortedStreams.WatchAsync);
         application.Use(ListenerFilter.CheckGrpcMethodAsync);
         application.Use(services.GetRequiredService<RequestMemoryGuard>().CheckAsync);

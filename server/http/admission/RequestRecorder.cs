@@ -11,13 +11,13 @@ namespace Sched.Server.Http;
 /// Records each API request in <see cref="RequestMetrics"/>. It runs before all checks, so that it also sees the
 /// requests that they reject. Requests from other nodes have been recorded where they arrived.
 /// </summary>
-internal static class RequestRecorder
+internal sealed class RequestRecorder(ConnectionRotator rotator)
 {
     private static readonly FrozenDictionary<string, string> MethodsByPath = PublicCalls.All
         .Select(static method => $"{method.Service.FullName}/{method.Name}")
         .ToFrozenDictionary(static name => $"/{name}");
 
-    public static Task RecordAsync(HttpContext context, RequestDelegate next) =>
+    public Task RecordAsync(HttpContext context, RequestDelegate next) =>
         RequestClass.Of(context) is
         {
             Kind: RequestKind.Grpc or RequestKind.HttpApi or RequestKind.Ping, Listener: not ListenerKind.Peer,
@@ -26,7 +26,7 @@ internal static class RequestRecorder
             ? MeasureAsync(context, next)
             : next(context);
 
-    private static async Task MeasureAsync(HttpContext context, RequestDelegate next)
+    private async Task MeasureAsync(HttpContext context, RequestDelegate next)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var kind = RequestClass.Of(context).Kind;
@@ -35,6 +35,7 @@ internal static class RequestRecorder
         {
             await next(context);
             code = kind == RequestKind.Grpc ? GrpcErrors.StatusOf(context) : HttpResponseWriter.StatusOf(context);
+            rotator.Observe(context, code);
         }
         finally
         {

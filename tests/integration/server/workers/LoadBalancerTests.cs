@@ -1,9 +1,11 @@
 using System.Net;
 using System.Threading.Channels;
+using Grpc.Core;
 using Sched.Sdk;
 using Sched.Tests.Integration.Access;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Nodes;
+using Sched.Wire.Api;
 using Xunit;
 
 namespace Sched.Tests.Integration.Server;
@@ -77,6 +79,27 @@ public sealed class LoadBalancerTests
             await Eventually.HoldsAsync(
                 async () => (await client.GetAsync(id, Stop)).State == JobState.Succeeded, $"{id} has succeeded");
         }
+    }
+
+    [Fact]
+    public async Task A_client_leaves_a_node_that_stays_unavailable()
+    {
+        // The first node belongs to no cluster, so it responds but is unavailable, like a node that is cut off.
+        using var stranded = new ScheddCluster(1);
+        stranded[0].Start();
+        using var healthy = await ScheddCluster.StartAsync(1);
+        var address = new IPEndPoint(IPAddress.Loopback, Ports.Hold());
+        using var proxy = new Relay(address, IPEndPoint.Parse(stranded[0].Address));
+        using var channel = ScheddNode.Open($"http://{address}", new SocketsHttpHandler());
+        var api = new Api(channel.CreateCallInvoker());
+        await Eventually.HoldsAsync(async () => await ReasonAsync() == "NO_LEADER", "the first node responds");
+
+        proxy.Node = IPEndPoint.Parse(healthy[0].Address);
+
+        await Eventually.HoldsAsync(async () => await ReasonAsync() == "JOB_NOT_FOUND", "the other node responds");
+
+        async Task<string?> ReasonAsync() =>
+            ErrorTrailer.Read(await Assert.ThrowsAsync<RpcException>(() => api.GetAsync("none")))?.Reason;
     }
 
     private static async Task<string> StartAsync(ScheddCluster cluster)
