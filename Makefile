@@ -23,7 +23,7 @@ DOTNET := DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=300 DOTNET_gcServer=0 
 # Analyzers are 60 % of a build, so only 'make check' runs them.
 FAST := --configuration Release --property:RunAnalyzers=false --verbosity quiet
 
-# Targets without a '##' comment are rarely needed; docs/testing.md describes them.
+# Targets without a '##' comment are rarely needed; the comment above each one describes it.
 help:
 	@awk -F ':.*## ' '/^##@ / { print substr($$0, 5) } /^[a-z-]+:.*## / { printf "  %-14s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 	@echo "More targets: see the Makefile and docs/testing.md."
