@@ -7,8 +7,8 @@ public enum StopReason
     None,
 
     /// <summary>
-    /// The job was cancelled. If the handler succeeds anyway, the job counts as succeeded. Otherwise it ends as
-    /// <see cref="JobState.Cancelled"/>.
+    /// The job was cancelled. If the handler succeeds anyway, the job counts as succeeded, unless the cancellation was
+    /// forced. Otherwise it ends as <see cref="JobState.Cancelled"/>.
     /// </summary>
     Cancelled,
 

@@ -394,12 +394,14 @@ public sealed partial class WorkerTests : IDisposable
     [Fact]
     public void A_revoked_lease_cancels_the_handler_and_its_ack_is_not_sent()
     {
+        var reason = StopReason.None;
         var ended = new TaskCompletionSource();
         var worker = Run(async (job, cancelled) =>
         {
             if (job.FencingToken == 1)
             {
                 await cancelled.WaitAsync();
+                reason = job.StopReason;
                 ended.SetResult();
             }
 
@@ -411,6 +413,7 @@ public sealed partial class WorkerTests : IDisposable
         stream.Next(Kind.Started);
         stream.Send(Notice(1, LeaseNoticeKind.Revoked));
         _pump.Run(ended.Task);
+        Assert.Equal(StopReason.Cancelled, reason);
         stream.Send(Leases(2, 1));
         var ack = stream.Next(Kind.Ack).Ack;
         Assert.Equal(2, ack.Items.Single().FencingToken);

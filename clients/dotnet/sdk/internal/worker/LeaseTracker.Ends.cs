@@ -13,7 +13,8 @@ internal sealed partial class LeaseTracker
         switch (notice.Kind)
         {
             case V1.LeaseNoticeKind.Revoked:
-                Lose(job);
+                // Only a forced cancellation sends this notice, so no other worker will continue the job.
+                Lose(job, StopReason.Cancelled);
                 Remove(job);
                 break;
             case V1.LeaseNoticeKind.LeaseExpired:
@@ -186,7 +187,7 @@ internal sealed partial class LeaseTracker
     }
 
     /// <summary>Drops a lease. A running handler is asked to stop, but its success may still be accepted.</summary>
-    private void Lose(Lease job)
+    private void Lose(Lease job, StopReason reason = StopReason.LeaseLost)
     {
         switch (job.State)
         {
@@ -196,7 +197,7 @@ internal sealed partial class LeaseTracker
                 _orphanedHandlers.Add(job);
                 var now = deadlineTimer.Now;
                 Limit(job, now + options.RunGrace, now);
-                runner.Cancel(job, StopReason.LeaseLost);
+                runner.Cancel(job, reason);
                 break;
             case LeaseState.Waiting or LeaseState.Marking:
                 Remove(job);
