@@ -55,6 +55,12 @@ public sealed class JobContext
     /// <summary>The job's ID.</summary>
     public string Id => Proto.Id;
 
+    /// <summary>
+    /// The number that the cluster assigned to the job. It is the same for all attempts, and differs for a later job
+    /// that reuses the <see cref="Id"/>.
+    /// </summary>
+    public long SequenceNumber => Proto.JobSeq;
+
     /// <summary>The job's type.</summary>
     public string Type => _columns?.Common.Type ?? Proto.Type;
 

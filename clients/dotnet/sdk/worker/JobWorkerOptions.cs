@@ -75,6 +75,12 @@ public sealed record JobWorkerOptions
     /// <summary>How long the worker waits for handlers at shutdown after cancelling them. Default: 5 s.</summary>
     public TimeSpan StopGrace { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>
+    /// Whether a job that was running on two lost workers may run beside other jobs. Set it if handlers only follow
+    /// work in another system, so that no job can crash this process. Default: false, and such a job runs alone.
+    /// </summary>
+    public bool IgnoreIsolation { get; init; }
+
     /// <summary>The worker's display name. Default: machine name and process ID.</summary>
     public string Name { get; init; } = $"{Environment.MachineName}/{Environment.ProcessId}";
 

@@ -35,6 +35,24 @@ public sealed partial class WorkerTests
     }
 
     [Fact]
+    public void A_worker_that_ignores_isolation_starts_all_jobs_together()
+    {
+        var worker = Run(
+            static async (_, cancelled) =>
+            {
+                await Task.Delay(Timeout.Infinite, cancelled);
+                return JobResult.Success();
+            },
+            static options => options with { IgnoreIsolation = true });
+        var stream = NextLivingStream();
+        var leases = Leases(1, 3);
+        leases.Leases.Leases[1].Isolate = true;
+        stream.Send(leases);
+        Assert.Equal([1, 2, 3], stream.Next(Kind.Started).Started.Tokens);
+        Kill(worker);
+    }
+
+    [Fact]
     public void A_job_that_runs_alone_does_not_hold_up_a_busy_worker_for_long()
     {
         var worker = Run(static async (_, cancelled) =>

@@ -130,7 +130,7 @@ internal sealed partial class LeaseTracker(
             && _waiting.TryPeek(out var job))
         {
             var isLate = job.State == LeaseState.Waiting && job.Until < now;
-            if (job.Context.IsAlone && _busy > 0 && !isLate)
+            if (IsIsolated(job) && _busy > 0 && !isLate)
             {
                 // An isolated job starts only after all other jobs have finished.
                 break;
@@ -145,7 +145,7 @@ internal sealed partial class LeaseTracker(
             {
                 job.State = LeaseState.Marking;
                 _busy++;
-                _alone = job.Context.IsAlone ? job : null;
+                _alone = IsIsolated(job) ? job : null;
                 (marked ??= []).Add(job);
             }
         }
@@ -251,6 +251,8 @@ internal sealed partial class LeaseTracker(
         }
     }
 
+    private bool IsIsolated(Lease job) => job.Context.IsAlone && !options.IgnoreIsolation;
+
     private void Free(Lease job)
     {
         _busy--;
@@ -267,7 +269,7 @@ internal sealed partial class LeaseTracker(
     // would otherwise be redelivered immediately and keep blocking other jobs.
     private void GiveBackLate(Lease job)
     {
-        if (job.Context.IsAlone)
+        if (IsIsolated(job))
         {
             Report(job, JobResult.Snooze(PauseOfAlone, "The job must run in isolation, and its worker was busy."));
         }
