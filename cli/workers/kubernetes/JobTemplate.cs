@@ -89,6 +89,13 @@ internal sealed class JobTemplate
         return $"{prefix}-{HashOf(job)}".TrimStart('-');
     }
 
+    /// <summary>
+    /// Identifies the submission of a job. It includes the payload's hash, because a restored cluster may assign a
+    /// sequence number again.
+    /// </summary>
+    public static string SubmissionOf(JobContext job) =>
+        string.Create(CultureInfo.InvariantCulture, $"{job.SequenceNumber}-{HashOf(job.Payload.Span)}");
+
     /// <summary>Builds the Kubernetes Job for a lease.</summary>
     public JsonObject ToJob(JobContext job)
     {
@@ -97,6 +104,8 @@ internal sealed class JobTemplate
         metadata["labels"]![KubernetesJob.ExecutionIdKey] = HashOf(job);
         metadata["labels"]![KubernetesJob.FencingTokenKey] = job.FencingToken.ToString(CultureInfo.InvariantCulture);
         metadata["annotations"]![KubernetesJob.ExecutionIdKey] = job.ExecutionId;
+        metadata["annotations"]![KubernetesJob.SubmissionKey] = SubmissionOf(job);
+        metadata["annotations"]!.AsObject().Remove(KubernetesJob.ReportedKey);
 
         var spec = _json["spec"]!.DeepClone();
         spec[TtlKey] = Math.Max(TtlSeconds, UnreportedTtlSeconds);
@@ -121,8 +130,10 @@ internal sealed class JobTemplate
 
     private static string? Text(JsonNode? node) => (string?)node is { Length: > 0 } text ? text : null;
 
-    private static string HashOf(JobContext job) =>
-        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(job.ExecutionId)))[..HashCharacters];
+    private static string HashOf(JobContext job) => HashOf(Encoding.UTF8.GetBytes(job.ExecutionId));
+
+    private static string HashOf(ReadOnlySpan<byte> bytes) =>
+        Convert.ToHexStringLower(SHA256.HashData(bytes))[..HashCharacters];
 
     // Other metadata, such as owner references and finalizers, would let the template control the Job's deletion.
     private static JsonObject LabelsAndAnnotations(JsonNode? metadata) => new()

@@ -20,13 +20,14 @@ internal sealed class KubernetesAttempt(
     private const int ReportedTtlSeconds = 3_600;
 
     private readonly string _name = JobTemplate.NameOf(lease);
+    private readonly string _submission = JobTemplate.SubmissionOf(lease);
     private readonly JsonObject _manifest = template.ToJob(lease);
 
     // The Job that this attempt follows. Once it is set, the attempt creates no Job.
     private string? _followedUid;
 
-    // The Job that had failed, or was being deleted, before this attempt.
-    private string? _replacedUid;
+    // Whether a request to create the Job has failed in a way that may still let it take effect.
+    private bool _isCreateInDoubt;
     private string? _lastOutage;
 
     private string Title => $"Kubernetes Job {template.Namespace}/{_name}";
@@ -64,6 +65,7 @@ internal sealed class KubernetesAttempt(
             try
             {
                 var job = await api.FindJobAsync(template.Namespace, _name, token);
+                _isCreateInDoubt &= job is null;
                 if ((CheckOwner(job) ?? await step(job, token)) is { } result)
                 {
                     return result;
@@ -125,28 +127,26 @@ internal sealed class KubernetesAttempt(
         }
 
         await pods.FinishAsync(job, token);
-        await ShortenTtlAsync(job, token);
+        await MarkReportedAsync(job);
         return job.HasSucceeded ? JobResult.Success() : FailureOf(job, pods);
     }
 
-    // Returns the Job to follow, or null while the previous attempt's Job is in the way.
+    // Returns the Job to follow, or null while an obsolete Job is in the way.
     private async Task<KubernetesJob?> AcquireAsync(KubernetesJob? job, CancellationToken token)
     {
         if (job is null)
         {
-            job = await api.CreateJobAsync(template.Namespace, _manifest, token);
-            lease.Print($"Created {Title}.");
-            return job;
+            token.ThrowIfCancellationRequested();
+            return await CreateAsync();
         }
 
         if (job.FencingToken < lease.FencingToken)
         {
-            _replacedUid = job.HasFailed || (job.IsDeleting && !job.HasSucceeded) ? job.Uid : null;
             job = await AdoptAsync(job, token);
-            lease.Print($"{(_replacedUid is null ? "Adopted" : "Replacing")} {Title}.");
+            lease.Print($"{(IsObsolete(job) ? "Replacing" : "Adopted")} {Title}.");
         }
 
-        if (job.Uid != _replacedUid)
+        if (!IsObsolete(job))
         {
             return job;
         }
@@ -157,6 +157,31 @@ internal sealed class KubernetesAttempt(
         }
 
         return null;
+    }
+
+    // Only a requeue, which starts again at attempt 1, follows a permanent failure. A later attempt means that the
+    // report was lost, so that attempt repeats the report.
+    private bool IsObsolete(KubernetesJob job) => job.Submission != _submission
+        || job is { IsDeleting: true, HasSucceeded: false }
+        || (job is { HasFailed: true, IsReported: true } && (!IsPermanentFailure(job) || lease.Attempt == 1));
+
+    private bool IsPermanentFailure(KubernetesJob job) =>
+        template.HasOwnRetries || job.FailureReason == "PodFailurePolicy";
+
+    // The request is never aborted, because it could then take effect after the deletion has found no Job.
+    private async Task<KubernetesJob> CreateAsync()
+    {
+        try
+        {
+            var job = await api.CreateJobAsync(template.Namespace, _manifest, CancellationToken.None);
+            lease.Print($"Created {Title}.");
+            return job;
+        }
+        catch (KubernetesApiException error) when (error.Status is null or >= HttpStatusCode.InternalServerError)
+        {
+            _isCreateInDoubt = true;
+            throw;
+        }
     }
 
     private Task<KubernetesJob> AdoptAsync(KubernetesJob job, CancellationToken token)
@@ -173,10 +198,10 @@ internal sealed class KubernetesAttempt(
     {
         if (job is null)
         {
-            return JobResult.Retry($"{Title} was stopped.");
+            return _isCreateInDoubt ? null : JobResult.Retry($"{Title} was stopped.");
         }
 
-        if (job.HasSucceeded)
+        if (job.HasSucceeded && job.Submission == _submission)
         {
             return JobResult.Success();
         }
@@ -189,28 +214,33 @@ internal sealed class KubernetesAttempt(
         return null;
     }
 
-    private async Task ShortenTtlAsync(KubernetesJob job, CancellationToken token)
+    // Also shortens the TTL. The request is never aborted, because the mark would then have no report.
+    private async Task MarkReportedAsync(KubernetesJob job)
     {
         // Kubernetes counts the TTL from the end of the Job, which may be long ago if the Job was adopted.
         var age = (long?)(time.GetUtcNow() - job.FinishedAt)?.TotalSeconds ?? 0;
         var ttl = Math.Max(template.TtlSeconds, Math.Max(age, 0) + ReportedTtlSeconds);
+        var patch = new JsonObject
+        {
+            ["metadata"] = new JsonObject { ["annotations"] = new JsonObject { [KubernetesJob.ReportedKey] = "true" } },
+            ["spec"] = new JsonObject { [JobTemplate.TtlKey] = ttl },
+        };
         try
         {
-            await api.PatchJobAsync(
-                job, new JsonObject { ["spec"] = new JsonObject { [JobTemplate.TtlKey] = ttl } }, token);
+            await api.PatchJobAsync(job, patch, CancellationToken.None);
         }
-        catch (KubernetesApiException)
+        catch (KubernetesApiException error)
+            when (job.HasSucceeded || !(error.IsOutage || error.Status == HttpStatusCode.Conflict))
         {
-            // The outcome matters more than the cleanup. The Job keeps the longer TTL that it was created with.
+            // The outcome matters more than the cleanup. Only a failed Job is worth another request, because the next
+            // attempt would otherwise report the failure again.
         }
     }
 
     private JobResult FailureOf(KubernetesJob job, PodFollower pods)
     {
         var text = pods.Explain($"{Title} failed: {job.FailureReason}.");
-        return template.HasOwnRetries || job.FailureReason == "PodFailurePolicy"
-            ? JobResult.Fail(text)
-            : JobResult.Retry(text);
+        return IsPermanentFailure(job) ? JobResult.Fail(text) : JobResult.Retry(text);
     }
 
     private void ReportOutage(string reason)

@@ -11,6 +11,12 @@ internal sealed class KubernetesJob(JsonNode json)
 
     public const string FencingTokenKey = "sched/fencing-token";
 
+    /// <summary>The annotation that distinguishes jobs with the same ID, which also share their execution ID.</summary>
+    public const string SubmissionKey = "sched/submission";
+
+    /// <summary>The annotation that a worker adds just before it reports the Job's outcome.</summary>
+    public const string ReportedKey = "sched/reported";
+
     public string Namespace => (string)Metadata["namespace"]!;
 
     public string Name => (string)Metadata["name"]!;
@@ -20,6 +26,10 @@ internal sealed class KubernetesJob(JsonNode json)
     public string ResourceVersion => (string)Metadata["resourceVersion"]!;
 
     public string? ExecutionId => (string?)Metadata["annotations"]?[ExecutionIdKey];
+
+    public string? Submission => (string?)Metadata["annotations"]?[SubmissionKey];
+
+    public bool IsReported => Metadata["annotations"]?[ReportedKey] is not null;
 
     /// <summary>The fencing token of the lease that owns the Job; null if the label is missing or invalid.</summary>
     public long? FencingToken =>

@@ -74,6 +74,9 @@ internal sealed class WorkerKubernetesCommand
                 Slots = parsed.GetValue(_slots) ?? SlotsDefault,
                 Prefetch = 0,
 
+                // No job's code runs in this process, and an isolated job would occupy the whole worker for hours.
+                IgnoreIsolation = true,
+
                 // There is nothing to wait for: the Kubernetes Jobs keep running, and the next leases adopt them.
                 StopTimeout = TimeSpan.Zero,
                 RunGrace = KubernetesAttempt.DeleteTimeout + ResultMargin,

@@ -20,7 +20,7 @@ internal sealed class FakeKubernetesServer : DelegatingHandler
 
     public JsonNode Job => Jobs.Values.Single();
 
-    /// <summary>The writes that took effect: <c>create</c>, <c>patch</c> or <c>delete</c>.</summary>
+    /// <summary>The writes: <c>create</c>, <c>patch</c>, <c>delete</c>, or the <c>abort</c> of a create.</summary>
     public List<string> Writes { get; } = [];
 
     /// <summary>The state of the pod's container; null while there is no pod.</summary>
@@ -35,9 +35,11 @@ internal sealed class FakeKubernetesServer : DelegatingHandler
     /// <summary>The verb of the next request that takes effect but loses its response.</summary>
     public string? LosesResponseOf { get; set; }
 
-    public void Finish(string condition, DateTimeOffset at) => Change(job => job["status"] = JsonNode.Parse($$"""
-        {"conditions": [{"type": "{{condition}}", "status": "True", "lastTransitionTime": "{{at:O}}"}]}
-        """));
+    public void Finish(string condition, DateTimeOffset at, string reason) =>
+        Change(job => job["status"] = JsonNode.Parse($$"""
+            {"conditions": [
+                {"type": "{{condition}}", "status": "True", "reason": "{{reason}}", "lastTransitionTime": "{{at:O}}"}]}
+            """));
 
     public void Change(Action<JsonNode> change)
     {
@@ -67,6 +69,12 @@ internal sealed class FakeKubernetesServer : DelegatingHandler
             "create" => Create(path[^2], body!),
             _ => Access(verb, path[^1], body),
         };
+        if (verb == "create" && cancellationToken.IsCancellationRequested)
+        {
+            Writes.Add("abort");
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+
         if (verb == LosesResponseOf)
         {
             LosesResponseOf = null;

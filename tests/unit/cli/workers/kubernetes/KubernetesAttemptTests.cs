@@ -18,6 +18,8 @@ public sealed class KubernetesAttemptTests : IDisposable
     private readonly FakeTimeProvider _time = new();
     private readonly KubernetesApi _api;
     private string _spec = Pod;
+    private long _sequenceNumber = 1;
+    private int _attempt = 1;
     private Action<StopReason> _stop = static _ => { };
 
     public KubernetesAttemptTests() =>
@@ -59,6 +61,7 @@ public sealed class KubernetesAttemptTests : IDisposable
         Assert.Equal(0, (int)_server.Job["spec"]!["backoffLimit"]!);
         _server.Writes.Clear();
 
+        _attempt = 2;
         Assert.Equal(JobResultKind.Success, (await RunAsync(2, "pods", () => Finish("Complete"))).Kind);
         Assert.Equal(["patch", "delete", "create", "patch"], _server.Writes);
     }
@@ -69,6 +72,88 @@ public sealed class KubernetesAttemptTests : IDisposable
         _spec = $"\"backoffLimit\": 2, {Pod}";
         Assert.Equal(JobResultKind.Fail, (await RunAsync(1, "pods", () => Finish("Failed"))).Kind);
         Assert.Equal(2, (int)_server.Job["spec"]!["backoffLimit"]!);
+    }
+
+    [Theory]
+    [InlineData("", "BackoffLimitExceeded", JobResultKind.Retry)]
+    [InlineData("", "PodFailurePolicy", JobResultKind.Fail)]
+    [InlineData("\"backoffLimit\": 0, ", "BackoffLimitExceeded", JobResultKind.Fail)]
+    public async Task A_failure_without_a_worker_is_reported_before_the_Job_is_replaced(
+        string fields, string reason, JobResultKind expected)
+    {
+        _spec = fields + Pod;
+        await LeaveRunningAsync();
+        Finish("Failed", reason);
+        Assert.Equal(expected, (await RunAsync(2)).Kind);
+        Assert.Equal(["create", "patch", "patch"], _server.Writes);
+
+        Assert.Equal(JobResultKind.Success, (await RunAsync(3, "pods", () => Finish("Complete"))).Kind);
+    }
+
+    [Fact]
+    public async Task A_permanent_failure_whose_report_was_lost_is_reported_again()
+    {
+        _spec = $"\"backoffLimit\": 0, {Pod}";
+        await RunAsync(1, "pods", () => Finish("Failed"));
+        _attempt = 2;
+        Assert.Equal(JobResultKind.Fail, (await RunAsync(2)).Kind);
+        Assert.Single(_server.Writes, "create");
+    }
+
+    [Fact]
+    public async Task A_failure_is_marked_as_reported_despite_a_conflict()
+    {
+        await LeaveRunningAsync();
+        Finish("Failed");
+        await RunAsync(2, "pods", () => _server.Change(static _ => { }));
+        Assert.True(new KubernetesJob(_server.Job).IsReported);
+    }
+
+    // A restored cluster may give another payload the same sequence number.
+    [Theory]
+    [InlineData("Complete", 2, "")]
+    [InlineData("Complete", 1, "\"parallelism\": 1, ")]
+    [InlineData("Failed", 2, "")]
+    [InlineData("Suspended", 2, "")]
+    public async Task A_job_that_reuses_an_ID_replaces_the_earlier_Job(string condition, long number, string fields)
+    {
+        await LeaveRunningAsync();
+        Finish(condition);
+        (_sequenceNumber, _spec) = (number, fields + Pod);
+        Assert.Equal(JobResultKind.Success, (await RunAsync(2, "pods", () => Finish("Complete"))).Kind);
+        Assert.Equal(["create", "patch", "delete", "create", "patch"], _server.Writes);
+    }
+
+    [Fact]
+    public async Task A_cancelled_job_does_not_report_the_success_of_an_earlier_job_with_its_ID()
+    {
+        await RunAsync(1, "pods", () => Finish("Complete"));
+        _sequenceNumber = 2;
+        Assert.Equal(JobResultKind.Retry, (await RunAsync(2, "get", () => _stop(StopReason.Cancelled))).Kind);
+    }
+
+    [Fact]
+    public async Task A_cancellation_waits_for_the_create_request()
+    {
+        await RunAsync(1, "create", () => _stop(StopReason.Cancelled));
+        Assert.Equal(["create", "delete"], _server.Writes);
+    }
+
+    [Fact]
+    public async Task A_cancellation_deletes_a_Job_that_appears_after_its_create_request_failed()
+    {
+        _server.LosesResponseOf = "create";
+        await RunAsync(1, "create", () =>
+        {
+            _stop(StopReason.Cancelled);
+            Once("get", () =>
+            {
+                var (name, job) = _server.Jobs.Single();
+                _server.Jobs.Clear();
+                Once("get", () => _server.Jobs[name] = job);
+            });
+        });
+        Assert.Equal(["create", "delete"], _server.Writes);
     }
 
     [Theory]
@@ -229,7 +314,7 @@ public sealed class KubernetesAttemptTests : IDisposable
         _server.Dispose();
     }
 
-    private void Finish(string condition) => _server.Finish(condition, _time.GetUtcNow());
+    private void Finish(string condition, string reason = "") => _server.Finish(condition, _time.GetUtcNow(), reason);
 
     private void SetToken(long token) =>
         _server.Change(job => job["metadata"]!["labels"]![KubernetesJob.FencingTokenKey] = $"{token}");
@@ -255,6 +340,8 @@ public sealed class KubernetesAttemptTests : IDisposable
     {
         var lease = new V1.Lease
         {
+            JobSeq = _sequenceNumber,
+            Attempt = _attempt,
             Id = "a",
             ExecutionId = "ns/a",
             Type = JobTemplate.Type,
