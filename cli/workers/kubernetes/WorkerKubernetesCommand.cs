@@ -98,9 +98,8 @@ internal sealed class WorkerKubernetesCommand
 
         try
         {
-            return new KubernetesApi(file is null
-                ? KubernetesClientConfiguration.InClusterConfig()
-                : KubernetesClientConfiguration.BuildConfigFromConfigFile(file));
+            return new KubernetesApi(
+                file is null ? KubernetesClientConfiguration.InClusterConfig() : KubeconfigFile.Read(file));
         }
         catch (Exception error) when (error is KubeConfigException or YamlException or IOException
             or UnauthorizedAccessException or CryptographicException or FormatException)
