@@ -32,11 +32,15 @@ internal sealed class DataDirectory : IDisposable
     /// True if the directory was prepared by a restore or by schedd setup and the node has not been started yet. Such a
     /// node has no name or member list.
     /// </param>
-    /// <param name="IsRemoved">True if the directory was retired because its node was removed from the cluster.</param>
-    /// <param name="HasFoundCluster">See <see cref="DataDirectory.HasFoundCluster"/>.</param>
     private sealed record FirstStartMarker(
-        string NodeId, string Cluster, string Name, Guid? ClusterId, int Format, string? Retired, bool IsRestored,
-        bool IsRemoved = false, bool HasFoundCluster = false);
+        string NodeId, string Cluster, string Name, Guid? ClusterId, int Format, string? Retired, bool IsRestored)
+    {
+        /// <summary>True if the directory was retired because its node was removed from the cluster.</summary>
+        public bool IsRemoved { get; init; }
+
+        /// <inheritdoc cref="DataDirectory.HasFoundCluster"/>
+        public bool HasFoundCluster { get; init; }
+    }
 
     private DataDirectory(string path, FirstStartMarker firstStartMarker, FileStream taken)
     {
