@@ -185,7 +185,7 @@ internal sealed class TrustOnFirstUse
     [SuppressMessage("Security", "CA5359", Justification = "Only the CA is read, and the user verifies it.")]
     private static async Task<(string? Authority, bool IsTrusted)> AskAsync(string endpoint, CancellationToken stop)
     {
-        var (isTrusted, mismatch) = (false, (string?)null);
+        var (isTrusted, mismatch) = (false, "");
         using var http = new HttpClient(new SocketsHttpHandler
         {
             ConnectCallback = NodeSocket.ConnectorOf(endpoint),
@@ -194,7 +194,7 @@ internal sealed class TrustOnFirstUse
                 RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
                 {
                     isTrusted = NodeTrust.Trusts(certificate, chain, errors);
-                    mismatch = NodeTrust.DescribeNameMismatch(certificate, errors);
+                    mismatch = NodeTrust.DescribeNameMismatch(certificate, errors) ?? "";
                     return true;
                 },
             },
@@ -208,7 +208,7 @@ internal sealed class TrustOnFirstUse
         {
             var address = new Uri(new Uri(NodeSocket.AddressOf(endpoint)), NodeTrust.Path);
             using var answer = await http.GetAsync(address, stop);
-            if (mismatch is not null)
+            if (mismatch.Length > 0)
             {
                 throw new UsageException($"{endpoint}: {mismatch}");
             }

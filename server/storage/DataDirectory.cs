@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Sched.Server.Settings;
 using Sched.Store.Disk;
@@ -90,6 +91,7 @@ internal sealed class DataDirectory : IDisposable
     /// starting the node. What a waiting node or an interrupted restore has left counts as empty, because a container
     /// may have no other way to delete it.
     /// </summary>
+    [SuppressMessage("Reliability", "CA2000", Justification = "The caller disposes the directory.")]
     public static DataDirectory OpenNew(string path)
     {
         var full = System.IO.Path.GetFullPath(path);

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Grpc.Core;
 using Sched.Engine;
 using Sched.Server.Membership;
@@ -69,6 +70,7 @@ internal sealed partial class WorkerEndpoint(
         return served.Length;
     });
 
+    [SuppressMessage("Reliability", "CA2000", Justification = "Pending requests hold memory after the stream ends.")]
     private async Task ServeAsync(
         string client, IAsyncStreamReader<WorkerMessage> requests,
         IServerStreamWriter<Action<ProtobufOutput>> responses, ServerCallContext context)

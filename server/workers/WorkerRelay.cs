@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Google.Protobuf;
 using Grpc.Core;
 using Sched.Server.Membership;
@@ -63,7 +64,7 @@ internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
         _links[key] = (link, streams + 1);
         try
         {
-            await RelayAsync(link, target.Left, requests, responses, context);
+            await RelayAsync(link, requests, responses, context, target.Left);
         }
         finally
         {
@@ -76,12 +77,13 @@ internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
         }
     }
 
+    [SuppressMessage("Reliability", "CA2025", Justification = "Disposing the call is what ends SendAllAsync.")]
     private async Task RelayAsync(
         PeerLink link,
-        CancellationToken left,
         IAsyncStreamReader<WorkerMessage> requests,
         IServerStreamWriter<Action<ProtobufOutput>> responses,
-        ServerCallContext context)
+        ServerCallContext context,
+        CancellationToken left)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, left);
         using var call = link.Invoker.AsyncDuplexStreamingCall(

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using Sched.Raft;
 using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;

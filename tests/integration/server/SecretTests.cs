@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Sched.Raft;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Nodes;
 using Xunit;

@@ -102,8 +102,8 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
     public async Task Calls_without_a_valid_token_are_not_counted_under_their_method()
     {
         const string Calls = "rpc_server_call_duration_seconds_count";
-        using var stranger = cluster.Connect(token: null, node: cluster.Nodes[0]);
-        await Assert.ThrowsAsync<SchedException>(() => stranger.GetAsync("any", Stop));
+        using var anonymous = cluster.Connect(token: null, node: cluster.Nodes[0]);
+        await Assert.ThrowsAsync<SchedException>(() => anonymous.GetAsync("any", Stop));
 
         Metrics.Scrape scrape = null!;
         await Eventually.HoldsAsync(

@@ -2,7 +2,6 @@ using System.Net;
 using System.Threading.Channels;
 using Grpc.Core;
 using Sched.Sdk;
-using Sched.Tests.Integration.Access;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Nodes;
 using Sched.Wire.Api;
