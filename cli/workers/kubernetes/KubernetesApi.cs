@@ -1,15 +1,14 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using System.Net.Security;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using k8s;
-using k8s.Autorest;
 
 namespace Sched.Cli.Workers;
 
 /// <summary>
-/// The requests that the worker sends to the Kubernetes API server. The official client provides the configuration, TLS
+/// The requests that the worker sends to the Kubernetes API server. The official client provides the configuration
 /// and credentials. Objects stay JSON, because its models would drop the template fields that they do not know.
 /// </summary>
 internal sealed class KubernetesApi : IDisposable
@@ -17,23 +16,16 @@ internal sealed class KubernetesApi : IDisposable
     private const string Json = "application/json";
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly Transport _transport;
+    private readonly HttpClient _http;
 
-    public KubernetesApi(KubernetesClientConfiguration configuration, params DelegatingHandler[] handlers)
+    [SuppressMessage("Reliability", "CA2000", Justification = "The client disposes its handler.")]
+    public KubernetesApi(KubernetesClientConfiguration configuration)
+        : this(new Uri($"{configuration.Host.TrimEnd('/')}/"), new KubernetesHttpHandler(configuration))
     {
-        SocketsHttpHandler? sockets = null;
-        configuration.FirstMessageHandlerSetup = handler => sockets = handler;
-        _transport = new Transport(configuration, handlers);
-        sockets!.KeepAlivePingDelay = RequestTimeout;
-
-        // With a private CA, the client's own check accepts a certificate for any name.
-        if (!configuration.SkipTlsVerify && sockets.SslOptions.RemoteCertificateValidationCallback is { } isTrusted)
-        {
-            sockets.SslOptions.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
-                !errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-                && isTrusted(sender, certificate, chain, errors);
-        }
     }
+
+    public KubernetesApi(Uri server, HttpMessageHandler handler) =>
+        _http = new HttpClient(handler) { BaseAddress = server, Timeout = Timeout.InfiniteTimeSpan };
 
     /// <summary>Returns null if the Job does not exist.</summary>
     public async Task<KubernetesJob?> FindJobAsync(string space, string name, CancellationToken token)
@@ -94,7 +86,7 @@ internal sealed class KubernetesApi : IDisposable
         return ExchangeAsync(HttpMethod.Get, path, null, read, token);
     }
 
-    public void Dispose() => _transport.Dispose();
+    public void Dispose() => _http.Dispose();
 
     private static string Jobs(string space) => $"apis/batch/v1/namespaces/{space}/jobs";
 
@@ -122,7 +114,7 @@ internal sealed class KubernetesApi : IDisposable
     private async Task ExchangeAsync(
         HttpMethod method, string path, JsonObject? body, Func<Stream, Task> read, CancellationToken token)
     {
-        using var request = new HttpRequestMessage(method, new Uri(_transport.BaseUri, path))
+        using var request = new HttpRequestMessage(method, path)
         {
             Version = HttpVersion.Version20,
             Content = body is null ? null : new StringContent(
@@ -130,12 +122,14 @@ internal sealed class KubernetesApi : IDisposable
         };
         try
         {
-            using var response = await _transport.SendAsync(request, token);
+            using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, token);
+            if (!response.IsSuccessStatusCode)
+            {
+                var content = await response.Content.ReadAsStringAsync(token);
+                throw new KubernetesApiException(response.StatusCode, MessageOf(response.StatusCode, content));
+            }
+
             await read(await response.Content.ReadAsStreamAsync(token));
-        }
-        catch (HttpOperationException error)
-        {
-            throw new KubernetesApiException(error.Response.StatusCode, MessageOf(error.Response));
         }
         catch (Exception error) when (error is HttpRequestException or IOException or JsonException)
         {
@@ -145,24 +139,17 @@ internal sealed class KubernetesApi : IDisposable
     }
 
     // A proxy in front of the API server may respond with something other than a Status object.
-    private static string MessageOf(HttpResponseMessageWrapper response)
+    private static string MessageOf(HttpStatusCode code, string content)
     {
-        var status = $"HTTP {(int)response.StatusCode}";
+        var status = $"HTTP {(int)code}";
         try
         {
-            return JsonNode.Parse(response.Content) is JsonObject json ? $"{json["message"]} ({status})" : status;
+            return JsonNode.Parse(content) is JsonObject json ? $"{json["message"]} ({status})" : status;
         }
         catch (JsonException)
         {
             return status;
         }
-    }
-
-    private sealed class Transport(KubernetesClientConfiguration configuration, DelegatingHandler[] handlers)
-        : Kubernetes(configuration, handlers)
-    {
-        public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken token) =>
-            SendRequestRaw("", request, token);
     }
 }
 

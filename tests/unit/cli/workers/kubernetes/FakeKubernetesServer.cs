@@ -9,7 +9,7 @@ namespace Sched.Tests.Cli;
 /// An API server with Jobs, resource versions, preconditions, foreground deletion and one pod with a log. Tests change
 /// its state between requests, in <see cref="Before"/>.
 /// </summary>
-internal sealed class FakeKubernetesServer : DelegatingHandler
+internal sealed class FakeKubernetesServer : HttpMessageHandler
 {
     private const int RequestsMax = 1_000;
 

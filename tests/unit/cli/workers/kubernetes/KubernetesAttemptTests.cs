@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using k8s;
 using Microsoft.Extensions.Time.Testing;
 using Sched.Cli.Workers;
 using Sched.Sdk;
@@ -22,8 +21,7 @@ public sealed class KubernetesAttemptTests : IDisposable
     private int _attempt = 1;
     private Action<StopReason> _stop = static _ => { };
 
-    public KubernetesAttemptTests() =>
-        _api = new KubernetesApi(new KubernetesClientConfiguration { Host = "http://kubernetes" }, _server);
+    public KubernetesAttemptTests() => _api = new KubernetesApi(new Uri("http://kubernetes"), _server);
 
     private long Token => new KubernetesJob(_server.Job).FencingToken!.Value;
 
