@@ -37,6 +37,15 @@ enter_cgroup() {
     done <<<"$(cat /proc/self/cgroup)"
 }
 
+# By default, the whole cluster would get only as much CPU time as one busy process outside it. This makes it ten.
+set_cpu_weight() {
+    if has_cgroup_v2; then
+        echo 1000 >"/sys/fs/cgroup/$CGROUP/cpu.weight"
+    else
+        echo 10240 >"$(find /sys/fs/cgroup -path "*/$CGROUP/cpu.shares")"
+    fi
+}
+
 delegate_controllers() { sed 's/[^ ]\+/+&/g' "$1/cgroup.controllers" >"$1/cgroup.subtree_control"; }
 
 # Makes the current control group the root of /sys/fs/cgroup.
@@ -68,6 +77,7 @@ supervise() {
     export LOGS SCRIPT STATE CGROUP
     (
         enter_cgroup control
+        set_cpu_weight
         exec unshare --net --mount --pid --uts --ipc --fork --kill-child --mount-proc "$here/cluster.sh" --cluster
     ) &
     local child=$! code
@@ -242,8 +252,10 @@ run_cluster() {
     write_configuration
     for machine in 1 2 3; do add_machine $machine; done
     start_control_plane
-    kubectl wait node/machine{1,2,3} --for create --timeout 3m >/dev/null &&
-        kubectl wait node --all --for condition=Ready --timeout 3m >/dev/null || exit 1
+    until kubectl wait node/machine{1,2,3} --for condition=Ready >/dev/null 2>&1; do
+        ((SECONDS < 300)) || { echo "The kubelets are not ready. The logs are in $LOGS." >&2 && exit 1; }
+        sleep 1
+    done
     echo "$(kubelet --version) is ready after $SECONDS s."
     # shellcheck source=/dev/null
     source "$SCRIPT"

@@ -7,7 +7,8 @@
 #
 # Each scenario starts and ends with three ready nodes in the current namespace.
 
-all=(delete_leader lost_volume rollout upgrade scale cronjob single_node backup_restore)
+# 'rollout' is last because its data would slow down the others.
+all=(delete_leader lost_volume upgrade scale cronjob single_node backup_restore rollout)
 read -ra scenarios <<<"${SCENARIOS:-${all[*]}}"
 nodes=app.kubernetes.io/instance=sched,app.kubernetes.io/component=node
 

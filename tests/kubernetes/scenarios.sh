@@ -20,7 +20,6 @@ scenario_install() {
     [[ $(schedctl dashboard) == *https://localhost:7070/* ]]
     runbook "Run a worker" 1
     kill $port_forward
-    kubectl scale deployment sched-hello --replicas 0
 
     # The API server validates the objects that cannot take effect here.
     kubectl apply --dry-run=server --server-side --force-conflicts --filename deploy/kubernetes/sched.yaml
@@ -40,7 +39,8 @@ scenario_delete_leader() {
     check_load
 }
 
-node_id() { cluster_status ".members[] | select(.name == \"$1\") | .node_id"; }
+member() { cluster_status ".members[] | select(.name == \"$1\") | $2"; }
+node_id() { member "$1" .node_id; }
 
 scenario_lost_volume() {
     start_load
@@ -58,12 +58,12 @@ scenario_lost_volume() {
     check_load
 }
 
-is_fetching() { [[ $(cluster_status ".members[] | select(.name == \"$1\") | .fetched_bytes | tonumber > 0") == true ]]; }
+is_fetching() { [[ $(member "$1" '.total_fetch_bytes // 0') != 0 ]]; }
 uid() { kubectl get pod "$1" --output 'jsonpath={.metadata.uid}'; }
 
-# Makes the cluster store 12 MB and cut its log, so that a node that was down must download a checkpoint.
+# Makes the cluster store a few megabytes and cut its log, so that a node that was down must download a checkpoint.
 fill() {
-    head --bytes 12M /dev/urandom | base64 --wrap 32768 |
+    head --bytes 5M /dev/urandom | base64 --wrap 32768 |
         jq --raw-input --compact-output '{type: "fill", queue: "fill", payload: .}' |
         schedctl job submit --from - >/dev/null
     for _ in {1..6}; do await_progress; done
@@ -72,6 +72,12 @@ fill() {
 # The first pod that the rollout replaces is far behind. The next pod must stay until the first has caught up.
 scenario_rollout() {
     start_load
+
+    # A node that has recently sent a checkpoint keeps its log, so the leader must be a new process.
+    kubectl delete pod sched-0
+    expect_nodes 3
+    schedctl cluster transfer sched-0
+
     kubectl cordon --selector kubernetes.io/hostname
     kubectl delete pod sched-2
     fill
@@ -165,7 +171,6 @@ scenario_cronjob() {
     [[ $(schedctl job log "$run" --namespace reports) == *"finished in reports"* ]]
     equal "$job" "$(kubernetes_jobs '.[].metadata.uid')"
     equal 1 "$(kubectl get pods --namespace reports --output name | wc --lines)"
-    kubectl scale deployment sched-jobs --replicas 0
     check_load
 }
 
