@@ -96,8 +96,10 @@ backup:
   resources:
     requests: {cpu: 100m, memory: 128Mi}
 
+# The name of a backup in backup.claim, for a new installation only. While it is set, a Job restores the first node's
+# volume, and no node runs.
 restore:
-  file: "" # The name of a backup in backup.claim. Set it only for 'helm template'; see the runbook.
+  file: ""
 
 # Worker Deployments, by name. Each gets SCHED_ENDPOINTS, SCHED_CA_FILE and SCHED_TOKEN_FILE.
 workers: {}

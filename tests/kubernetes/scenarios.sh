@@ -112,6 +112,12 @@ scenario_upgrade() {
     check_load
 }
 
+# Changes the release as Argo CD would: the chart is rendered without access to the cluster.
+apply_rendered() {
+    helm get values sched --output yaml | helm template sched deploy/helm --values - "$@" |
+        kubectl apply --server-side --field-manager helm --filename -
+}
+
 scenario_scale() {
     for machine in 4 5; do add_machine $machine; done
     for machine in 4 5; do import_image $machine; done
@@ -126,10 +132,13 @@ scenario_scale() {
     runbook "$section" 1
     expect_nodes 5
 
-    # The wrong order: the pods go first, and their volumes still have the state of members.
+    # Helm rejects the wrong order. Under GitOps the pods go first, and their volumes still have the state of members.
+    rejected "cluster remove sched-3" helm upgrade sched deploy/helm --reuse-values --set replicas=3
     schedctl cluster transfer sched-3
-    tac "$RUNBOOK/$section.2" | sed '1a eventually has_ready_pods 3; await_progress' >reversed.sh
-    source reversed.sh
+    apply_rendered --set replicas=3
+    eventually has_ready_pods 3
+    await_progress
+    kubectl exec sched-0 -- schedctl cluster remove sched-3 sched-4
     expect_nodes 3
     runbook "$section" 1
     expect_nodes 5
@@ -137,8 +146,7 @@ scenario_scale() {
     expect_nodes 3
 
     rejected run-a-single-node helm upgrade sched deploy/helm --reuse-values --set replicas=1
-    helm template sched deploy/helm --set replicas=1 >single.yaml
-    rejected Forbidden kubectl apply --server-side --force-conflicts --filename single.yaml
+    rejected Forbidden apply_rendered --set replicas=1
     equal "$before" "$(processes)"
     expect_nodes 3
     check_load
@@ -232,7 +240,9 @@ scenario_backup_restore() {
     kubectl get secrets --namespace sched --field-selector type=Opaque --output json |
         jq '.items[] | .metadata |= {name}' | kubectl create --filename -
     claim_backups
-    runbook "Restore a backup" 2 3 4
+    runbook "Restore a backup" 2
+    equal 0 "$(pods length)"
+    runbook "Restore a backup" 3 4 5 6
     connect
     expect_nodes 3
     start_worker

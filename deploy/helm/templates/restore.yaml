@@ -1,10 +1,6 @@
 {{- if .Values.restore.file }}
 {{- $name := include "sched.name" . }}
-{{- $labels := include "sched.labels" (list . "restore") }}
-{{- /* 'lookup' finds nothing under 'helm template'. In a release, the nodes would start before the restore ends. */}}
-{{- if lookup "v1" "ConfigMap" .Release.Namespace "kube-root-ca.crt" }}
-{{- fail "Set restore.file only for 'helm template'. See docs/operate/kubernetes.md#restore-a-backup." }}
-{{- end -}}
+{{- $labels := include "sched.labels" (list . "restore") -}}
 # The first node's volume. The StatefulSet finds it by its name.
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -12,6 +8,10 @@ metadata:
   name: data-{{ $name }}-0
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "sched.labels" (list . "node") | nindent 4 }}
+  # The claim must stay when restore.file is cleared.
+  annotations:
+    helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 spec: {{- include "sched.claimSpec" . | nindent 2 }}
 ---
 apiVersion: batch/v1

@@ -1,3 +1,5 @@
+{{- /* No node may start during a restore, because empty nodes would form a new cluster. */}}
+{{- if not .Values.restore.file }}
 {{- $name := include "sched.name" . }}
 {{- $labels := include "sched.labels" (list . "node") }}
 {{- $single := eq (int .Values.replicas) 1 }}
@@ -10,6 +12,16 @@ immutable, so the API server rejects that change from any tool. Where 'lookup' w
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- if ne .spec.podManagementPolicy $policy }}
 {{- fail (printf "Cannot change replicas from %v to %v in one step. See docs/operate/kubernetes.md#run-a-single-node." .spec.replicas $.Values.replicas) }}
+{{- end }}
+{{- end }}
+
+{{- /* A pod that is ready is a member. A removed node is not ready. */}}
+{{- range untilStep (int .Values.replicas) 5 1 }}
+{{- $pod := printf "%s-%d" $name . }}
+{{- range lookup "v1" "Pod" $.Release.Namespace $pod | dig "status" "conditions" list }}
+{{- if and (eq .type "Ready") (eq .status "True") }}
+{{- fail (printf "Cannot scale down: %s is ready, so it is still a member. Run 'schedctl cluster remove %s', and try again when the pod is not ready." $pod $pod) }}
+{{- end }}
 {{- end }}
 {{- end }}
 
@@ -139,3 +151,4 @@ spec:
   volumeClaimTemplates:
     - metadata: {name: data}
       spec: {{- include "sched.claimSpec" . | nindent 8 }}
+{{- end }}

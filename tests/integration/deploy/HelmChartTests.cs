@@ -13,7 +13,7 @@ public sealed class HelmChartTests
 
     private const string Everything =
         "--set=podMonitor.enabled=true,prometheusRule.enabled=true,networkPolicy.enabled=true,backup.enabled=true,"
-        + "restore.file=a.backup,spread.machines=preferred,spread.zones=required,service.extraNames={a.example},"
+        + "spread.machines=preferred,spread.zones=required,service.extraNames={a.example},"
         + "image.pullSecrets={pull},storage.className=fast,nodeSelector.disk=ssd,podLabels.team=a,"
         + "workers.a.image=a,workers.a.tokenSecret=a,workers.a.jobNamespaces={b},workers.a.keda.prometheus=http://p,"
         + "workers.a.keda.namespace=n,workers.a.keda.queue=q,workers.a.keda.jobsPerReplica=5,"
@@ -22,6 +22,7 @@ public sealed class HelmChartTests
     [Theory]
     [InlineData("--set=replicas=1")]
     [InlineData("--set=replicas=3")]
+    [InlineData("--set=restore.file=a.backup")]
     [InlineData(Everything)]
     public async Task The_chart_passes_helm_lint(string values)
     {
@@ -45,7 +46,7 @@ public sealed class HelmChartTests
 
     [Fact]
     public async Task All_options_together_render_every_kind_but_no_Secret() => Assert.Equal(
-        "ConfigMap CronJob Deployment Job NetworkPolicy PersistentVolumeClaim PodDisruptionBudget PodMonitor "
+        "ConfigMap CronJob Deployment NetworkPolicy PodDisruptionBudget PodMonitor "
         + "PrometheusRule Role RoleBinding ScaledObject Service ServiceAccount StatefulSet",
         string.Join(' ', Parse(await RenderTextAsync(Everything)).Select(KindOf).Distinct().Order()));
 
@@ -53,6 +54,15 @@ public sealed class HelmChartTests
     public async Task Three_and_five_replicas_have_the_same_pod_template() => Assert.Equal(
         (await RenderAsync("StatefulSet", "--set=replicas=3"))["spec"]["template"].ToString(),
         (await RenderAsync("StatefulSet", "--set=replicas=5"))["spec"]["template"].ToString());
+
+    [Fact]
+    public async Task No_node_starts_during_a_restore()
+    {
+        string[] kinds = [.. Parse(await RenderTextAsync("--set=restore.file=a.backup")).Select(KindOf)];
+
+        Assert.Contains("Job", kinds);
+        Assert.DoesNotContain("StatefulSet", kinds);
+    }
 
     [Fact]
     public async Task A_single_node_never_bootstraps() => Assert.DoesNotMatch(
