@@ -129,7 +129,11 @@ run_scenario() {
     : >"$STATE/result"
     (
         set -eo pipefail
+
+        # Without a trap, Bash 5.2 can replace this subshell with the last command of a sourced file.
+        trap 'echo "The scenario exited with code $?."' EXIT
         "scenario_$scenario"
+        touch "$STATE/$scenario.finished"
     ) >"$LOGS/$scenario.log" 2>&1 &
     shell=$!
     sleep 10m &
@@ -137,7 +141,7 @@ run_scenario() {
     wait -n $shell $timer
     code=$?
     kill $timer 2>/dev/null || code=timeout
-    if [[ $code != 0 ]]; then
+    if [[ ! -e $STATE/$scenario.finished ]]; then
         save_logs
         tail --lines 30 "$LOGS/$scenario.log"
         fail "$scenario failed ($code) after $((SECONDS - start)) s. The logs are in $LOGS."
