@@ -19,7 +19,7 @@ internal sealed partial class Bootstrapper(
     LocalNode node, NodeStatus status, DataDirectory directory, RaftNode raft, PeerTable peers,
     NodeReportBuilder reports, MemberDiscovery search, DuplicateNodeDetector copies) : IDisposable
 {
-    private static readonly TimeSpan CopyPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
@@ -144,7 +144,7 @@ internal sealed partial class Bootstrapper(
 
     private async Task ResumeAsync(Guid clusterId, CancellationToken stopping)
     {
-        if (node.Settings is { Bootstrap: true, Members.Count: 1 })
+        if (node.Settings is { Bootstrap: true, IsDev: false, Members.Count: 1 })
         {
             Log.FormedBefore(_logger, clusterId);
         }
@@ -152,6 +152,7 @@ internal sealed partial class Bootstrapper(
         if (directory.IsRestored)
         {
             ThrowIfClockIsUnset(node.Time.GetUtcNow());
+            await WaitForOldClusterAsync(stopping);
             raft.Form([node.Settings.Own.ToMember(directory.NodeId)]);
             directory.Begun();
         }
@@ -163,6 +164,24 @@ internal sealed partial class Bootstrapper(
             ThrowIfOthersWouldLoseIt(own);
             await ReturnAsync(own, stopping);
         }
+    }
+
+    // Waits while a configured member runs in another cluster, because both clusters would run the same jobs. An
+    // unreachable member is not waited for, because a restore usually follows the loss of the other nodes.
+    private async Task WaitForOldClusterAsync(CancellationToken stopping)
+    {
+        while (Array.Find(await Announcer.AskConfiguredAsync(stopping), static it => it.IsInOtherCluster) is { } old)
+        {
+            if (status.OldClusterMember != old.Address.Name)
+            {
+                status.OldClusterMember = old.Address.Name;
+                Log.OldClusterRunning(_logger, old.Address.Name, old.Rejection);
+            }
+
+            await Task.Delay(RetryPause, node.Time, stopping);
+        }
+
+        status.OldClusterMember = null;
     }
 
     private string? WhyNotInitialize() =>
@@ -229,7 +248,7 @@ internal sealed partial class Bootstrapper(
                 Log.Copied(_logger, copy);
             }
 
-            await Task.Delay(CopyPause, node.Time, stopping);
+            await Task.Delay(RetryPause, node.Time, stopping);
         }
 
         status.IsWaitingForCopy = false;
@@ -450,10 +469,15 @@ internal sealed partial class Bootstrapper(
         [LoggerMessage(6, LogLevel.Error, "{Copy}")]
         public static partial void Copied(ILogger logger, string copy);
 
+        [LoggerMessage(8, LogLevel.Error,
+            "This restored node does not start while {Name} runs in another cluster, because jobs would run in both. "
+            + "Stop all old nodes and empty their directories. {Why}")]
+        public static partial void OldClusterRunning(ILogger logger, string name, string? why);
+
         [LoggerMessage(5, LogLevel.Information, "Joining cluster {Id}.")]
         public static partial void Joining(ILogger logger, Guid id);
 
-        [LoggerMessage(4, LogLevel.Information,
+        [LoggerMessage(4, LogLevel.Warning,
             "--bootstrap has no effect, because this node already belongs to cluster {Id}. Remove it from the "
             + "settings: they name no other member, so after a disk loss this node would create an empty cluster.")]
         public static partial void FormedBefore(ILogger logger, Guid id);

@@ -26,6 +26,9 @@ internal sealed class LocalMember(
     /// <summary>True once this node's own member list contains it.</summary>
     public bool IsListed => raft.Members.Any(member => member.NodeId == self.NodeId);
 
+    /// <summary>True while this node has no leader and cannot reach one of the members that it knows.</summary>
+    public bool IsCutOff => raft.Leader is null && peers.Unreachable().Count > 0;
+
     public NodeIdentity Identity => new()
     {
         NodeId = self.NodeId,
@@ -91,7 +94,7 @@ internal sealed class LocalMember(
             IsListed = raft.Members.Any(member => member.NodeId == nodeId),
             IsRemoved = raft.IsDismissed(nodeId),
         };
-        var users = 1 + peers.Others.Count(link => link.Report?.MembersVersion >= version);
+        var users = (IsListed ? 1 : 0) + peers.Others.Count(link => link.Report?.MembersVersion >= version);
         response.IsListSettled = users > peers.Members.Count / 2 && raft.MembersVersion == version;
         return response;
     }
@@ -101,20 +104,30 @@ internal sealed class LocalMember(
     /// directory, so a stray request must not trigger it. A peer whose member list is at least as new as this node's
     /// must confirm that this node is not listed.
     /// </summary>
-    public Task RetireIfRemovedAsync(string nodeId) =>
-        nodeId == self.NodeId ? RetireIfConfirmedAsync(static _ => true) : Task.CompletedTask;
+    public Task RetireIfRemovedAsync(string nodeId) => nodeId == self.NodeId
+        ? RetireIfConfirmedAsync(peers.Others.Select(link => ConfirmsRemovalAsync(link, static _ => true)))
+        : Task.CompletedTask;
 
     /// <summary>
     /// Checks whether a peer has rejected this node because it was removed without being notified, and retires it if
     /// so. Until a majority uses the new member list, the node stays, because its vote may still be needed.
     /// </summary>
     /// <returns>Whether this node was removed.</returns>
-    public Task<bool> RetireIfRemovedAsync()
-    {
-        // A node that is still joining is not listed either. The list remembers only the most recent removals.
-        var wasListed = IsListed || raft.IsDismissed(self.NodeId);
-        return RetireIfConfirmedAsync(found => found.IsListSettled && (found.IsRemoved || wasListed));
-    }
+    public Task<bool> RetireIfRemovedAsync() =>
+        RetireIfConfirmedAsync(peers.Others.Select(ConfirmsSettledRemovalAsync));
+
+    /// <summary>
+    /// Makes the same check at the configured addresses that are not in this node's member list. If all members that it
+    /// knows were replaced while it was down, nobody else is left to reject it.
+    /// </summary>
+    public Task<bool> RetireIfRemovedAsync(IEnumerable<MemberAddress> configured) => RetireIfConfirmedAsync(configured
+        .Where(address => address.IsKnown && address.Name != self.Settings.Name
+            && !peers.Others.Any(link => link.Member.Peer.Equals(address.Peer)))
+        .Select(async address =>
+        {
+            using var link = peers.Connect(address);
+            return await ConfirmsSettledRemovalAsync(link);
+        }));
 
     public async Task SuspendCandidacyAsync(long forMs, CancellationToken token)
     {
@@ -150,9 +163,9 @@ internal sealed class LocalMember(
         : report.MembersVersion > raft.MembersVersion ? peers.Mismatch(report)
         : peers.Rejection(report);
 
-    private async Task<bool> RetireIfConfirmedAsync(Func<FindMemberResponse, bool> isFinal)
+    private async Task<bool> RetireIfConfirmedAsync(IEnumerable<Task<bool>> confirmations)
     {
-        var asked = peers.Others.Select(link => ConfirmsRemovalAsync(link, isFinal)).ToList();
+        var asked = confirmations.ToList();
         while (asked.Count > 0)
         {
             // Do not wait for unreachable members once one member has confirmed.
@@ -167,6 +180,13 @@ internal sealed class LocalMember(
         }
 
         return false;
+    }
+
+    private Task<bool> ConfirmsSettledRemovalAsync(PeerLink link)
+    {
+        // A node that is still joining is not listed either. The list remembers only the most recent removals.
+        var wasListed = IsListed || raft.IsDismissed(self.NodeId);
+        return ConfirmsRemovalAsync(link, found => found.IsListSettled && (found.IsRemoved || wasListed));
     }
 
     // Checks the cluster ID too, because a node of another cluster may have taken over the member's address.

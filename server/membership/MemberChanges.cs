@@ -27,12 +27,22 @@ internal sealed partial class MemberChanges(
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
+    // A member whose disk has not completed a write for longer than this does not count toward the remaining quorum.
+    private static readonly TimeSpan DiskSilenceMax = TimeSpan.FromSeconds(2);
+
+    // How long a new node may receive nothing. It is long because a node reports no progress while it loads a
+    // checkpoint.
+    private static readonly TimeSpan ProgressTimeout = TimeSpan.FromMinutes(5);
+
     private readonly ILogger _logger = node.Loggers.CreateLogger<MemberChanges>();
     private readonly CancellationTokenSource _stopping = new();
 
     // The progress of the latest request to add a node. Used only on the node's scheduler.
     private JoinProgress? _joining;
     private string? _leaving;
+
+    // The latest replacement by a node of another name that was requested before that node was a member.
+    private (string Name, string ReplacedNodeId)? _replacement;
 
     /// <summary>The name of the node that is being added; null if there is none. Use this on the scheduler.</summary>
     public string? Adding => _joining is { Ended.IsCompleted: false } joining ? joining.Member.Name : null;
@@ -48,6 +58,7 @@ internal sealed partial class MemberChanges(
         string name, string replaces, string caller, CancellationToken token)
     {
         var known = await FindListedAsync(name, token);
+        TrackReplacement(name, replaces, isListed: known is not null);
         if (Adding == name)
         {
             return _joining!.ToMessage();
@@ -62,7 +73,10 @@ internal sealed partial class MemberChanges(
                 return await AddAsync(address with { NodeId = "" }, replaces, caller, token);
             }
 
-            ApiErrors.ThrowIf(waiting is null ? null : ApiErrors.MemberHasLostItsDirectory(name));
+            // A newly added member briefly has no known node ID, and so does not count as running.
+            ApiErrors.ThrowIf(waiting is not null ? ApiErrors.MemberHasLostItsDirectory(name)
+                : known.NodeId.Length > 0 ? ApiErrors.MemberIsDown(name)
+                : null);
         }
 
         return new MemberChange { IsDone = await DoMostGoByListAsync() };
@@ -78,7 +92,9 @@ internal sealed partial class MemberChanges(
     public async Task<MemberChange> AddAsync(
         MemberAddress member, string replaces, string caller, CancellationToken token)
     {
-        if (await FindListedAsync(member.Name, token) is { } known
+        var known = await FindListedAsync(member.Name, token);
+        TrackReplacement(member.Name, replaces, isListed: known is not null);
+        if (known is not null
             && (replaces != known.Name || (known with { NodeId = "" } == member && await IsRunningAsync(known))))
         {
             await ThrowIfOtherAsync(known, member);
@@ -138,6 +154,25 @@ internal sealed partial class MemberChanges(
         return peers.Members.FirstOrDefault(known => known.Name == name);
     }
 
+    // Rejects the replacement of one member by another, which would only shrink the cluster. The exception is a repeat
+    // of the request that added the second member.
+    private void TrackReplacement(string name, string replaces, bool isListed)
+    {
+        if (replaces == name || raft.Members.FirstOrDefault(member => member.Name == replaces) is not { } replaced)
+        {
+            return;
+        }
+
+        if (!isListed)
+        {
+            _replacement = (name, replaced.NodeId);
+        }
+        else if (_replacement != (name, replaced.NodeId))
+        {
+            throw ApiErrors.ReplacementIsMember(name, replaces).ToException();
+        }
+    }
+
     // Whether the member responds at its address with the data directory that it was added with.
     private async Task<bool> IsRunningAsync(MemberAddress known) =>
         peers.Find(known.Name) is not { } link
@@ -188,13 +223,13 @@ internal sealed partial class MemberChanges(
     {
         var links = members.Select(member => peers.Find(member.Name)).OfType<PeerLink>().ToArray();
         var answers = await Task.WhenAll(links.Select(AskAsync));
-        return
-        [
-            .. links.Zip(answers)
-                .Where(pair => !(pair.Second?.LastIndex >= raft.LastIndex - EntriesBehindMax))
-                .Select(pair => pair.First.Member.Name),
-        ];
+        return [.. links.Zip(answers).Where(pair => !CanReplicate(pair.Second)).Select(pair => pair.First.Member.Name)];
     }
+
+    // A degraded member still sends reports, and its log is not behind yet, but it acknowledges no new entries.
+    private bool CanReplicate(NodeReport? report) => report is { IsOutOfSpace: false, FailedEntry: null }
+        && report.DiskSilentMs <= DiskSilenceMax.TotalMilliseconds
+        && report.LastIndex >= raft.LastIndex - EntriesBehindMax;
 
     private Task<NodeReport?> AskAsync(PeerLink link) => link.AskAsync(reports.Make(), Timeout, _stopping.Token);
 
@@ -235,7 +270,7 @@ internal sealed partial class MemberChanges(
                 ThrowIfOutdated(report, member.Name);
                 await MakeRoomAsync(outgoing, report, caller);
                 lastSeenAt = node.Time.GetTimestamp();
-                (joining.Bytes, joining.TotalBytes) = (report.FetchedBytes, report.TotalFetchBytes);
+                RecordProgress(joining, report);
                 if (report.TotalFetchBytes == 0 && await ListAsync(member, report.NodeId))
                 {
                     Log.Added(_logger, member.Name);
@@ -252,6 +287,24 @@ internal sealed partial class MemberChanges(
             }
 
             await Task.Delay(Pause, node.Time, _stopping.Token);
+        }
+    }
+
+    // Gives up on a node that responds but receives nothing, because it would block all other membership changes.
+    private void RecordProgress(JoinProgress joining, NodeReport report)
+    {
+        var position = (report.FetchedBytes, report.LastIndex, report.AppliedIndex);
+        (joining.Bytes, joining.TotalBytes) = (report.FetchedBytes, report.TotalFetchBytes);
+        if (joining.Position != position)
+        {
+            (joining.Position, joining.AdvancedAt) = (position, node.Time.GetTimestamp());
+        }
+        else if (node.Time.GetElapsedTime(joining.AdvancedAt) > ProgressTimeout)
+        {
+            throw ApiErrors.CannotJoin(
+                joining.Member.Name,
+                $"it has made no progress for {ProgressTimeout.TotalMinutes} minutes. Check its log, and that the "
+                    + $"leader can reach its Raft port, {joining.Member.Raft}. Then add it again").ToException();
         }
     }
 
@@ -407,6 +460,12 @@ internal sealed partial class MemberChanges(
         public long Bytes { get; set; }
 
         public long TotalBytes { get; set; }
+
+        /// <summary>How far the node had got at its last report; null before the first one.</summary>
+        public (long FetchedBytes, long LastIndex, long AppliedIndex)? Position { get; set; }
+
+        /// <summary>The timestamp of the last change of <see cref="Position"/>.</summary>
+        public long AdvancedAt { get; set; }
 
         public MemberChange ToMessage() => new() { Bytes = Bytes, TotalBytes = TotalBytes };
     }

@@ -30,6 +30,12 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     public bool IsWaitingForCopy { get; set; }
 
     /// <summary>
+    /// The configured member that keeps this restored node from starting, because it runs in another cluster; otherwise
+    /// null. Set by <see cref="Bootstrapper"/>.
+    /// </summary>
+    public string? OldClusterMember { get; set; }
+
+    /// <summary>
     /// The error returned for new work while this node is stalled on a log entry that it cannot apply; otherwise null.
     /// Set by <c>FailedEntryMonitor</c>.
     /// </summary>

@@ -18,7 +18,10 @@ internal sealed partial class AutoReplaceMonitor(
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private readonly ILogger _logger = loggers.CreateLogger<AutoReplaceMonitor>();
-    private string? _lastError;
+
+    // The last failure of each node, numbered in order. Used only on the node's scheduler.
+    private readonly Dictionary<string, (long Number, string Error)> _failures = [];
+    private long _failureCount;
 
     public PeriodicTask NewLoop() => new(
         Interval,
@@ -27,9 +30,12 @@ internal sealed partial class AutoReplaceMonitor(
             : Task.CompletedTask,
         _logger);
 
-    private async Task CheckAsync(CancellationToken token)
+    /// <summary>Starts the next replacement, unless one is running. Call this on the scheduler.</summary>
+    public async Task CheckAsync(CancellationToken token)
     {
-        if (changes.Adding is not null || (FindUnfinished() ?? peers.Empty().FirstOrDefault()) is not { } name)
+        // Take the node whose last failure is oldest, so that one that always fails cannot starve the others.
+        var name = FindUnfinished().Concat(peers.Empty()).MinBy(it => _failures.GetValueOrDefault(it).Number);
+        if (changes.Adding is not null || name is null)
         {
             return;
         }
@@ -40,11 +46,12 @@ internal sealed partial class AutoReplaceMonitor(
         }
         catch (RpcException e)
         {
-            if (e.Status.Detail != _lastError)
+            if (e.Status.Detail != _failures.GetValueOrDefault(name).Error)
             {
-                _lastError = e.Status.Detail;
                 Log.Postponed(_logger, name, e.Status.Detail);
             }
+
+            _failures[name] = (++_failureCount, e.Status.Detail);
         }
         catch (Exception e) when (e is NotLeaderException or CommitUnknownException)
         {
@@ -52,12 +59,11 @@ internal sealed partial class AutoReplaceMonitor(
         }
     }
 
-    // Finds a node that an earlier leader admitted but did not add. A node that is merely waiting is never added.
-    private string? FindUnfinished() => changes.Waiting
+    // Finds the nodes that an earlier leader admitted but did not add. A node that is merely waiting is never added.
+    private IEnumerable<string> FindUnfinished() => changes.Waiting
         .Where(static waiting => waiting.IsAdmitted)
         .Select(static waiting => waiting.Address.Name)
-        .Except(peers.Members.Select(static member => member.Name))
-        .FirstOrDefault();
+        .Except(peers.Members.Select(static member => member.Name));
 
     private static partial class Log
     {

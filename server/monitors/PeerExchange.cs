@@ -40,7 +40,7 @@ internal sealed partial class PeerExchange(
         }
 
         var links = peers.Others;
-        await Task.WhenAll(links.Select(link => ExchangeAsync(link, token)));
+        await Task.WhenAll(links.Select(link => ExchangeAsync(link, token)).Append(CheckRemovalAsync()));
         foreach (var link in links)
         {
             Look(link);
@@ -48,6 +48,14 @@ internal sealed partial class PeerExchange(
 
         digests.Look();
         copies.Look();
+    }
+
+    private async Task CheckRemovalAsync()
+    {
+        if (member.IsCutOff)
+        {
+            await member.RetireIfRemovedAsync(await search.LookUpAsync());
+        }
     }
 
     private void Look(PeerLink link)

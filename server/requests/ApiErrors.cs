@@ -139,6 +139,18 @@ internal static class ApiErrors
         $"Node '{name}' is a member, but has come back with a new data directory. Replace it: schedctl "
         + $"cluster replace {name}.", ("member", name));
 
+    public static ApiError ReplacementIsMember(string name, string replaced) => new(
+        StatusCode.AlreadyExists, ErrorReason.MemberExists,
+        $"Node '{name}' is already a member, so it cannot replace '{replaced}'. Name a node with an empty data "
+        + $"directory. To finish an interrupted replacement, run: schedctl cluster remove {replaced}.",
+        ("member", name));
+
+    /// <summary>Has the reason of <see cref="NodeNotWaiting"/>, so that callers wait for the node to start.</summary>
+    public static ApiError MemberIsDown(string name) => new(
+        StatusCode.NotFound, ErrorReason.MemberNotFound,
+        $"Node '{name}' is already a member, but is unreachable, and no node of that name is waiting to join. Start "
+        + "it, or replace it if it has lost its data.", ("member", name));
+
     public static ApiError WorkerNotFound(string name) => new(
         StatusCode.NotFound, ErrorReason.WorkerNotFound,
         $"No worker in this namespace is named '{name}'. To see the names, run: schedctl worker list.",
@@ -239,13 +251,14 @@ internal static class ApiErrors
         staying == 0
             ? $"Node '{name}' is the last member: without it there is no cluster. Stop it instead."
             : $"Removing '{name}' leaves {staying} members, and {string.Join(", ", unreachable)} "
-                + $"{(unreachable.Count == 1 ? "is" : "are")} unreachable or far behind. The cluster would lose "
-                + "quorum. Start them first.",
+                + $"{(unreachable.Count == 1 ? "is" : "are")} unreachable, far behind or unable to write. The "
+                + "cluster would lose quorum. Start or repair them first.",
         ("member", name), ("unreachable", string.Join(", ", unreachable)));
 
     public static ApiError ChangeInProgress(string name) => new(
         StatusCode.Aborted, ErrorReason.ChangeInProgress,
-        $"Node '{name}' is being added or removed. Wait for that membership change to finish.", ("member", name));
+        $"Node '{name}' is being added or removed. Wait for that membership change to finish. To cancel an addition, "
+        + "stop the new node.", ("member", name));
 
     public static ApiError NoTransferee(string name) => new(
         StatusCode.Unavailable, ErrorReason.NoLeader,

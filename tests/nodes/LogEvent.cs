@@ -14,8 +14,10 @@ internal sealed record LogEvent(string Category, int Id)
     public static readonly LogEvent WaitingToBeAdded = new("Sched.Server.Membership.Bootstrapper", 1);
     public static readonly LogEvent WaitingForMembers = new("Sched.Server.Membership.Bootstrapper", 2);
     public static readonly LogEvent ClusterFormed = new("Sched.Server.Membership.Bootstrapper", 3);
+    public static readonly LogEvent BootstrapLeftSet = new("Sched.Server.Membership.Bootstrapper", 4);
     public static readonly LogEvent DirectoryCopyDetected = new("Sched.Server.Membership.Bootstrapper", 6);
     public static readonly LogEvent MemberSettingIgnored = new("Sched.Server.Membership.Bootstrapper", 7);
+    public static readonly LogEvent OldClusterRunning = new("Sched.Server.Membership.Bootstrapper", 8);
     public static readonly LogEvent JoinRequested = new("Sched.Server.Membership.JoinRequester", 1);
     public static readonly LogEvent MemberRemoved = new("Sched.Server.Membership.MemberChanges", 2);
     public static readonly LogEvent AddingMember = new("Sched.Server.Membership.MemberChanges", 5);

@@ -2,10 +2,10 @@ using Sched.Raft;
 
 namespace Sched.Tests.Simulation.Fakes;
 
-/// <summary>Records the members that are added.</summary>
+/// <summary>Records the members that are added and removed.</summary>
 internal sealed class MemberLog : IClusterLog
 {
-    public IReadOnlyList<ClusterMember> Members { get; private set; } = [];
+    public IReadOnlyList<ClusterMember> Members { get; set; } = [];
     public long Term => 1;
     public string? Leader => "n1";
     public long LeaderTerm => 1;
@@ -25,8 +25,13 @@ internal sealed class MemberLog : IClusterLog
         return Task.FromResult(true);
     }
 
+    public Task<bool> RemoveMemberAsync(ClusterMember member, CancellationToken token)
+    {
+        Members = [.. Members.Where(other => other.NodeId != member.NodeId)];
+        return Task.FromResult(true);
+    }
+
     public Task<long> CheckpointAsync(CancellationToken token) => throw new NotSupportedException();
-    public Task<bool> RemoveMemberAsync(ClusterMember member, CancellationToken token) => Task.FromResult(false);
     public Task TakeMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
     public Task MoveMemberAsync(ClusterMember member) => throw new NotSupportedException();
     public Task SuspendCandidacyAsync(CancellationToken token) => throw new NotSupportedException();

@@ -57,6 +57,7 @@ public sealed class ModuleLayeringTests
     [InlineData("IsOutside", "Bootstrapper")]
     [InlineData("IsForming", "Bootstrapper")]
     [InlineData("IsWaitingForCopy", "Bootstrapper")]
+    [InlineData("OldClusterMember", "Bootstrapper")]
     [InlineData("Stall", "FailedEntryMonitor")]
     [InlineData("UntrustedClockJump", "ClockMonitor")]
     [InlineData("Memory", "MemoryMonitor")]

@@ -72,6 +72,37 @@ public sealed class WaitingNodeTests
         Assert.InRange(own.AppliedIndex, 200, long.MaxValue);
     }
 
+    [Fact]
+    public async Task A_restored_node_waits_until_the_old_cluster_has_stopped()
+    {
+        using var cluster = await ScheddCluster.StartAsync(2);
+        var (restored, old) = (cluster[0], cluster[1]);
+        restored.Process.Kill();
+        var forced = await ScheddProcess.RunAsync("force-quorum", "--data-dir", restored.Directory, "--accept-loss");
+        Assert.True(forced.Code == 0, forced.Text);
+
+        restored.Start(cluster.Members);
+        await restored.Process.LogsAsync(LogEvent.OldClusterRunning);
+        Assert.False(await IsReadyAsync(restored));
+
+        old.Process.Kill();
+        await ReadyAsync(restored);
+    }
+
+    [Fact]
+    public async Task A_single_node_warns_when_it_restarts_with_bootstrap()
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var node = cluster[0];
+        Assert.False(node.Process.HasLogged(LogEvent.BootstrapLeftSet));
+        node.Process.Kill();
+
+        node.Start([.. cluster.Members, "--bootstrap"]);
+
+        await node.Process.LogsAsync(LogEvent.BootstrapLeftSet);
+        Assert.Contains($"warn: {LogEvent.BootstrapLeftSet}", node.Process.Text, StringComparison.Ordinal);
+    }
+
     private static async Task RunAsync(ScheddNode node, params string[] arguments)
     {
         using var program = new RunningProgram(
