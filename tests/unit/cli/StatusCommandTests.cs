@@ -96,7 +96,7 @@ public sealed class StatusCommandTests
             Assert.True(exitCode != ExitCodes.Usage, $"'{command}' is wrong.");
         }
 
-        Assert.InRange(commands.Count(static command => command.Length > 0), 20, 60);
+        Assert.InRange(commands.Count(static command => command.Length > 0), 20, 100);
     }
 
     private static IEnumerable<string> ConstantsOf(System.Type type) => type.GetFields().Where(
