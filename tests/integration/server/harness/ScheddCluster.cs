@@ -34,8 +34,16 @@ internal sealed class ScheddCluster : IDisposable
             node.Start([.. cluster.Members, "--bootstrap", .. settings]);
         }
 
-        await cluster.LeaderAsync();
-        return cluster;
+        try
+        {
+            await cluster.LeaderAsync();
+            return cluster;
+        }
+        catch
+        {
+            cluster.Dispose();
+            throw;
+        }
     }
 
     /// <summary>A path in the cluster's directory.</summary>
