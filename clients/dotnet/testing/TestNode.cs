@@ -73,10 +73,12 @@ internal sealed class TestNode : IAsyncDisposable
         _changes = new MemberChanges(self, _node.Runtime, _peers, _log, reports, transfer);
         var outputs = new OutputReplicator(own: null, _peers, clock);
         _workers = new WorkerEndpoint(_node, _status, _route, outputs, loggers);
-        var budget = new MemoryBudget(limitBytes: 0);
         _web = WebNode.Build(
             self, _status, _log, static web => web.UseTestServer(),
-            [_node, _node.Scheduler, _peers, _route, reports, transfer, _changes, outputs, _workers, budget]);
+            [
+                _node, _node.Scheduler, _peers, _route, reports, transfer, _changes, outputs, _workers,
+                new MemoryBudget(limitBytes: 0), new ReadinessCheck(self, _node, _status, _route, _log),
+            ]);
         _node.Runtime.Start();
         _log.Lead();
         _web.Start();

@@ -149,10 +149,17 @@ public sealed class BackupTests
         var full = await ScheddProcess.RunAsync("restore", file, "--data-dir", "/proc/self/backup");
 
         Assert.Contains("is corrupt", corrupt.Text, StringComparison.Ordinal);
-        MessageAssert.Has(used.Text, $"rm -r {cluster[0].Directory}/*");
+        MessageAssert.Has(used.Text, cluster[0].Directory);
         Assert.All([corrupt, used, full], end => Assert.Equal(1, end.Code));
         Assert.Empty(Directory.GetFileSystemEntries(empty));
         Assert.True(await cluster[0].HasAsync("job") is false);
+
+        // Emptying the directory is suggested only once no node is using it.
+        Assert.DoesNotContain("rm -r", used.Text, StringComparison.Ordinal);
+        cluster[0].Process.Kill();
+        var stopped = await ScheddProcess.RunAsync("restore", file, "--data-dir", cluster[0].Directory);
+        Assert.Equal(1, stopped.Code);
+        MessageAssert.Has(stopped.Text, $"rm -r {cluster[0].Directory}/*");
     }
 
     [Fact]
