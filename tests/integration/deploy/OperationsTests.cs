@@ -83,7 +83,6 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
     [Fact]
     public async Task A_backup_is_restored_on_a_new_machine()
     {
-        var steps = Scripts("Restore a cluster");
         await machines[1].RunAsync("schedctl job submit --id kept --type t --due +1h; schedctl backup /srv/backup");
         await OnNodesAsync("systemctl stop schedd");
 
@@ -91,10 +90,10 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
             systemctl stop schedd
             rm -r /var/lib/sched/*
             install -D /srv/backup {Backup}
-            {steps[^2]}
+            {Script("Restore a cluster", "schedd restore")}
             export SCHED_ENDPOINTS=unix:/var/lib/sched/admin.sock
             {UntilLed}
-            {steps[^1].Trim()} --yes
+            {Script("Restore a cluster", "cluster resume").Trim()} --yes
             schedctl job get kept
             """);
 
@@ -110,7 +109,7 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
         await machines[1].RunAsync("schedctl job submit --id last --type t --due +1h");
         await Task.WhenAll(machines[2].RunAsync(StartEmpty), machines[3].RunAsync(StartEmpty));
 
-        await machines[1].RunAsync(Scripts("Recover from quorum loss")[^1]);
+        await machines[1].RunAsync(Script("Recover from quorum loss", "force-quorum"));
 
         await machines[1].RunAsync($"""
             {UntilLed}
@@ -150,7 +149,7 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
     [Fact]
     public async Task A_fourth_node_joins_leaves_and_replaces_another_node()
     {
-        await machines[1].RunAsync(Scripts("Add a node")[^1] + Scripts("Remove a node")[0]);
+        await machines[1].RunAsync(Script("Add a node", "n4=") + Scripts("Remove a node")[0]);
 
         // The removed node's data directory is now unusable, and systemd does not restart the node.
         await machines[4].RunAsync("""
@@ -257,6 +256,9 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
 
     private static string[] Scripts(string section) =>
         Pages.Single(page => page.Sections.Contains(section)).Scripts(section);
+
+    private static string Script(string section, string command) =>
+        Scripts(section).Last(script => script.Contains(command, StringComparison.Ordinal));
 
     private async Task OnNodesAsync(string script) =>
         await Task.WhenAll(Enumerable.Range(1, 3).Select(host => machines[host].RunAsync(script)));
