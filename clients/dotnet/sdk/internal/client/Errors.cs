@@ -44,12 +44,13 @@ internal static partial class Errors
 
     // The address of a leader that is behind a load balancer may not resolve, or may not answer.
     private static bool IsNeverConnected(SchedException error) =>
-        (error.InnerException as RpcException)?.Status.DebugException is TimeoutException
-            or SocketException
-            or HttpRequestException
-            {
-                HttpRequestError: HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
-            };
+        (error.InnerException as RpcException)?.Status.DebugException switch
+        {
+            TimeoutException or SocketException => true,
+            HttpRequestException failed => failed.HttpRequestError
+                is HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError,
+            _ => false,
+        };
 
     /// <summary>Converts the error of a call, or of one item in a multi-item request.</summary>
     public static SchedException From(V1.ItemError error, Exception? cause = null)

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -17,6 +18,7 @@ public sealed class KubernetesTlsTests
     [InlineData("127.0.0.1", true, true)]
     [InlineData("127.0.0.2", true, false)]
     [InlineData("127.0.0.1", false, false)]
+    [SuppressMessage("Reliability", "CA2025", Justification = "The test awaits the task before it returns.")]
     public async Task The_certificate_must_match_the_address_and_any_CA_of_the_bundle(
         string address, bool isInBundle, bool isTrusted)
     {

@@ -19,7 +19,7 @@ public sealed class WorkerKubernetesCommandTests : IDisposable
             clusters: [{name: test, cluster: {server: "http://kubernetes"}}]
             users: [{name: test, user: {token: test}}]
             """, token);
-        JobWorkerOptions? seen = null;
+        var seen = new List<JobWorkerOptions>();
         await Application.RunAsync(
             ["worker", "kubernetes", "--allow-namespace", "a", "--allow-service-account", "a/default"],
             new CliEnvironment
@@ -29,12 +29,12 @@ public sealed class WorkerKubernetesCommandTests : IDisposable
                 Variable = name => name == "KUBECONFIG" ? _kubeconfig : null,
                 WorkerOptions = options =>
                 {
-                    seen = options;
+                    seen.Add(options);
                     throw new UsageException("The test needs no running worker.");
                 },
             },
             token);
-        Assert.True(seen?.IgnoreIsolation);
+        Assert.True(Assert.Single(seen).IgnoreIsolation);
     }
 
     public void Dispose() => File.Delete(_kubeconfig);
