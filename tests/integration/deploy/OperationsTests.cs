@@ -163,8 +163,9 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
             """);
         await machines[1].RunAsync(Scripts("Replace a node")[^1]);
 
+        // The replaced node has the setting 'join', so it becomes a member again by itself once it is empty.
         await machines[2].RunAsync(StartEmpty);
-        await machines[1].RunAsync($"schedctl cluster replace n5 n2=10.0.0.2:7071:7072\n{UntilThree}");
+        await machines[1].RunAsync($"{UntilThree}\nuntil schedctl cluster remove n5; do sleep 1; done");
         await machines[4].RunAsync($"""
             sed -i 's/n5/n4/; s/10.0.0.5:/10.0.0.4:/' /etc/sched/schedd.json
             {StartEmpty}
