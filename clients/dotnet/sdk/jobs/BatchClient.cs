@@ -1,3 +1,4 @@
+using Google.Protobuf.WellKnownTypes;
 using V1Jobs = Sched.V1.JobService.JobServiceClient;
 
 namespace Sched.Sdk;
@@ -125,6 +126,55 @@ public sealed class BatchClient
         return _core.CallAsync(
             (invoker, options) => new V1Jobs(invoker).GetBatchAsync(request, options),
             static batch => new BatchInfo(batch),
+            cancellationToken);
+    }
+
+    /// <summary>
+    /// Waits until a batch is done or cancelled; then check <see cref="BatchInfo.HasFailed"/>. An open batch is not
+    /// done before it is closed. The wait resumes like <see cref="SchedClient.WaitAsync"/>.
+    /// </summary>
+    /// <param name="name">The batch.</param>
+    /// <param name="cancellationToken">Ends the wait. The batch is not cancelled.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.BatchNotFound"/>.</exception>
+    public Task<BatchInfo> WaitAsync(string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var wait = WaitCaller.LongPoll;
+        var request = new V1.GetBatchRequest
+        {
+            Namespace = _namespace,
+            Name = name,
+            Wait = Duration.FromTimeSpan(wait),
+        };
+        return _core.Executor.RunAsync(async () =>
+        {
+            BatchInfo batch;
+            do
+            {
+                batch = new BatchInfo(await _core.Waits.PollAsync(
+                    (invoker, options) => new V1Jobs(invoker).GetBatchAsync(request, options), wait,
+                    cancellationToken));
+            }
+            while (!batch.IsFinished);
+            return batch;
+        });
+    }
+
+    /// <summary>
+    /// Yields a batch's current counts and then their changes, and ends when the batch is done or cancelled. Otherwise
+    /// like <see cref="SchedClient.WatchAsync"/>.
+    /// </summary>
+    /// <param name="name">The batch.</param>
+    /// <param name="cancellationToken">Ends the stream. The batch is not cancelled.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.BatchNotFound"/>.</exception>
+    public IAsyncEnumerable<BatchInfo> WatchAsync(string name, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var request = new V1.WatchBatchRequest { Namespace = _namespace, Name = name };
+        return _core.Waits.WatchAsync(
+            (invoker, options) => new V1Jobs(invoker).WatchBatch(request, options),
+            static batch => new BatchInfo(batch),
+            static batch => batch.IsFinished,
             cancellationToken);
     }
 

@@ -13,6 +13,9 @@ public sealed class BatchInfo(V1.Batch message)
     /// <summary>The batch's state.</summary>
     public BatchState State => (BatchState)Proto.State;
 
+    /// <summary>True if the batch is done or cancelled.</summary>
+    public bool IsFinished => State is BatchState.Done or BatchState.Cancelled;
+
     /// <summary>The number of jobs in the batch, including their follow-ups.</summary>
     public long Jobs => Proto.Jobs;
 
@@ -23,8 +26,23 @@ public sealed class BatchInfo(V1.Batch message)
     public IReadOnlyDictionary<JobState, long> Finished { get; } =
         message.Finished.ToDictionary(static ended => (JobState)ended.State, static ended => ended.Count);
 
+    /// <summary>The number of jobs in the state <see cref="JobState.Succeeded"/>.</summary>
+    public long Succeeded => Finished.GetValueOrDefault(JobState.Succeeded);
+
+    /// <summary>The number of jobs in the state <see cref="JobState.Dead"/>.</summary>
+    public long Dead => Finished.GetValueOrDefault(JobState.Dead);
+
+    /// <summary>The number of jobs in the state <see cref="JobState.Cancelled"/>.</summary>
+    public long Cancelled => Finished.GetValueOrDefault(JobState.Cancelled);
+
+    /// <summary>The number of jobs in the state <see cref="JobState.Expired"/>.</summary>
+    public long Expired => Finished.GetValueOrDefault(JobState.Expired);
+
+    /// <summary>The number of jobs in the state <see cref="JobState.Unknown"/>.</summary>
+    public long Unknown => Finished.GetValueOrDefault(JobState.Unknown);
+
     /// <summary>The number of permanently failed jobs. They can be requeued.</summary>
-    public long Failed => Finished.GetValueOrDefault(JobState.Dead) + Finished.GetValueOrDefault(JobState.Unknown);
+    public long Failed => Dead + Unknown;
 
     /// <summary>The number of follow-up jobs, chained to jobs in this batch, that could not be submitted.</summary>
     public long Rejected => Proto.Rejected;

@@ -25,6 +25,9 @@ public sealed class JobInfo(V1.Job message)
     /// <summary>The job's state.</summary>
     public JobState State => (JobState)Proto.State;
 
+    /// <summary>True if the job is in a final state.</summary>
+    public bool IsFinished => State > JobState.Leased;
+
     /// <summary>True if the job was cancelled while leased, and its worker was asked to stop it.</summary>
     public bool IsCancelling => Proto.Cancelling;
 
@@ -120,6 +123,9 @@ public sealed class JobInfo(V1.Job message)
     /// <summary>The result that the handler returned with its success, up to 4 KiB.</summary>
     public ReadOnlyMemory<byte> Result => Proto.Result.Memory;
 
+    /// <summary>True if the result exceeded its size limit, so that <see cref="Result"/> is only its start.</summary>
+    public bool IsResultTruncated => Proto.ResultTruncated;
+
     /// <summary>The last error, up to 5 KiB; empty if there was none.</summary>
     public string Error => Proto.Error;
 
@@ -177,4 +183,9 @@ public sealed class JobInfo(V1.Job message)
 
     /// <summary>The cluster revision that was read. It increases with every change.</summary>
     public long Revision => Proto.Revision;
+
+    /// <summary>Returns the complete <see cref="Result"/> of a job that has succeeded.</summary>
+    /// <exception cref="JobResultException">The job has not succeeded, or its result was truncated.</exception>
+    public ReadOnlyMemory<byte> EnsureResult() =>
+        State == JobState.Succeeded && !IsResultTruncated ? Result : throw new JobResultException(this);
 }

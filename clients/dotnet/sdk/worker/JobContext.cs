@@ -82,6 +82,14 @@ public sealed class JobContext
     /// <summary>The submitted headers, such as a trace context.</summary>
     public IReadOnlyDictionary<string, string> Headers => Proto.Headers.AsReadOnly();
 
+    /// <summary>
+    /// For a continuation (<see cref="JobRequest.OnSuccess"/>): the result of the job that it follows. Otherwise empty.
+    /// </summary>
+    public ReadOnlyMemory<byte> ParentResult => _message?.ParentResult.Memory ?? default;
+
+    /// <summary>True if <see cref="ParentResult"/> is only the start of a result that exceeded its limit.</summary>
+    public bool IsParentResultTruncated => _message is { ParentResultTruncated: true };
+
     /// <summary>The submitted labels.</summary>
     public IReadOnlyDictionary<string, string> Labels => Proto.Labels.AsReadOnly();
 

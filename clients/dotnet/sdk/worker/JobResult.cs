@@ -9,7 +9,7 @@ namespace Sched.Sdk;
 /// </summary>
 public sealed class JobResult
 {
-    /// <summary>The maximum result size, in bytes. Larger results are truncated and end with a marker.</summary>
+    /// <summary>The maximum result size, in bytes. See <see cref="JobInfo.IsResultTruncated"/>.</summary>
     public const int MaxResultBytes = 4_096;
 
     /// <summary>

@@ -33,6 +33,7 @@ internal sealed class ClientCore : IDisposable
         Ids = new JobIds(options.TimeProvider, random);
         Caller = new UnaryCaller(connections, options, random);
         Stream = new StreamCaller(connections, Caller, random);
+        Waits = new WaitCaller(connections, Caller, executor, options.TimeProvider, random);
         Submit = new SubmitCall(Caller, random);
         Block = new BlockCall(Caller);
         Inbox = new SubmitInbox(executor, options.Scheduler ?? TaskScheduler.Default, Add);
@@ -48,6 +49,8 @@ internal sealed class ClientCore : IDisposable
     public UnaryCaller Caller { get; }
 
     public StreamCaller Stream { get; }
+
+    public WaitCaller Waits { get; }
 
     public SubmitCall Submit { get; }
 

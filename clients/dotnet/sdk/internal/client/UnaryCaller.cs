@@ -60,7 +60,8 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             var endpoint = connections.Current;
             try
             {
-                return await AttemptAsync(endpoint, headers, start, Remaining(deadline), failure, cancellationToken);
+                var timeout = TimeSpan.FromTicks(Math.Min(Remaining(deadline).Ticks, options.PerNodeTimeout.Ticks));
+                return await AttemptAsync(endpoint, headers, start, timeout, failure, cancellationToken);
             }
             catch (SchedException error) when (error.IsTransient)
             {
@@ -91,6 +92,16 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             await PauseAsync(backoff.Next(), deadline, failure, cancellationToken);
         }
     }
+
+    /// <summary>Makes one attempt at a request whose response the node may delay by <paramref name="wait"/>.</summary>
+    public Task<TResponse> PollOnceAsync<TResponse>(
+        string endpoint,
+        Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
+        TimeSpan wait,
+        CancellationToken cancellationToken) =>
+        AttemptAsync(
+            endpoint, new Metadata { { ClientHeader, _clientName } }, start, wait + options.PerNodeTimeout,
+            before: null, cancellationToken);
 
     /// <summary>Waits before the next attempt. Throws if the deadline has passed.</summary>
     public async Task PauseAsync(
@@ -139,11 +150,10 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         string endpoint,
         Metadata headers,
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
-        TimeSpan remaining,
+        TimeSpan waitTimeout,
         SchedException? before,
         CancellationToken cancellationToken)
     {
-        var waitTimeout = remaining < options.PerNodeTimeout ? remaining : options.PerNodeTimeout;
         using var timeout = new CancellationTokenSource(
             waitTimeout > TimeSpan.Zero ? waitTimeout : TimeSpan.Zero, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
@@ -177,7 +187,8 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         }
     }
 
-    private void ChooseNext(string endpoint, SchedException failure)
+    /// <summary>Selects the endpoint for the attempt after a failure.</summary>
+    public void ChooseNext(string endpoint, SchedException failure)
     {
         if (failure.Code != ErrorCode.Unavailable)
         {
