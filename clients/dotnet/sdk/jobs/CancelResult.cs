@@ -20,3 +20,15 @@ public sealed record CancelResult : IItemResult
     /// </summary>
     public SchedException? Error { get; init; }
 }
+
+/// <summary>The result of cancelling the jobs of a unique key.</summary>
+public sealed record CancelByKeyResult
+{
+    /// <summary>The jobs that were cancelled or asked to stop, newest first; empty if the key had no job.</summary>
+    public IReadOnlyList<CancelResult> Jobs { get; init; } = [];
+
+    /// <summary>
+    /// True if nothing was changed, because the key already has this <see cref="UniqueKey.Version"/> or a higher one.
+    /// </summary>
+    public bool Superseded { get; init; }
+}

@@ -168,6 +168,12 @@ public sealed class JobInfo(V1.Job message)
     /// </summary>
     public string FollowedBy => Proto.FollowedBy;
 
+    /// <summary>
+    /// The ID of the job that replaced this cancelled job, because it has the same unique key; empty if there is none.
+    /// Not set in list results.
+    /// </summary>
+    public string ReplacedBy => Proto.ReplacedBy;
+
     /// <summary>The name of the job's batch; empty if there is none. Not set in list results.</summary>
     public string Batch => Proto.BatchName;
 

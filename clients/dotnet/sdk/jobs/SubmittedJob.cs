@@ -12,4 +12,17 @@ namespace Sched.Sdk;
 /// <see cref="UniqueConflict.ReturnExisting"/>.
 /// </param>
 public sealed record SubmittedJob(
-    string Id, bool IsDuplicate, DateTimeOffset Due, long Revision, bool IsExisting = false);
+    string Id, bool IsDuplicate, DateTimeOffset Due, long Revision, bool IsExisting = false)
+{
+    /// <summary>
+    /// The job's state when the cluster processed the submission. A duplicate may have finished or been cancelled.
+    /// <see cref="JobState.Unspecified"/> if the submission was <see cref="Superseded"/>.
+    /// </summary>
+    public JobState State { get; init; }
+
+    /// <summary>
+    /// True if no job was created, because the unique key already has this <see cref="UniqueKey.Version"/> or a higher
+    /// one.
+    /// </summary>
+    public bool Superseded { get; init; }
+}

@@ -16,6 +16,13 @@ public sealed record UniqueKey
     /// What happens to a submission while another job holds the key. Default: <see cref="UniqueConflict.Reject"/>.
     /// </summary>
     public UniqueConflict OnConflict { get; init; } = UniqueConflict.Reject;
+
+    /// <summary>
+    /// Orders the operations on the key, for senders whose requests may be repeated or reordered. The cluster retains
+    /// the highest version for 24 hours, and ignores an operation whose version is not higher. Requires
+    /// <see cref="UniqueConflict.Latest"/>. Default: 0, which always applies.
+    /// </summary>
+    public long Version { get; init; }
 }
 
 /// <summary>How long a job holds its unique key.</summary>

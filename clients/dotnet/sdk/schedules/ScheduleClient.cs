@@ -273,10 +273,26 @@ public sealed class ScheduleClient
         string name, bool cancelRunning = false, CancellationToken cancellationToken = default) =>
         RequestChunker.SingleAsync(DeleteManyAsync([name], cancelRunning, cancellationToken));
 
-    /// <summary>Deletes multiple schedules; see <see cref="DeleteAsync"/>.</summary>
+    /// <summary>
+    /// Deletes a schedule unless its name already has this version or a higher one. With a version, it succeeds even if
+    /// there is no such schedule, so that a delayed put with a lower version cannot create it.
+    /// </summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <param name="version">See <see cref="ScheduleRequest.Version"/>.</param>
+    /// <param name="cancelRunning">Ask the handlers of running jobs to stop, too. Default: they finish.</param>
+    /// <param name="cancellationToken">Cancels the request. The schedule may still be deleted.</param>
+    public Task<ScheduleResult> DeleteAsync(
+        string name, long version, bool cancelRunning = false, CancellationToken cancellationToken = default) =>
+        RequestChunker.SingleAsync(ChangeManyAsync(
+            [name],
+            new V1.ChangeSchedulesRequest { CancelRunning = cancelRunning, Versions = { version } },
+            static (client, request, options) => client.DeleteSchedulesAsync(request, options),
+            cancellationToken));
+
+    /// <summary>Deletes multiple schedules; see <c>DeleteAsync</c>.</summary>
     /// <param name="names">The schedules' names, sent 1,000 at a time.</param>
     /// <param name="cancelRunning">
-    /// Whether to also cancel the schedules' running jobs; see <see cref="DeleteAsync"/>.
+    /// Whether to also cancel the schedules' running jobs; see <c>DeleteAsync</c>.
     /// </param>
     /// <param name="cancellationToken">Cancels the request. Some of the schedules may still be deleted.</param>
     /// <returns>One result per name, in the order of the names.</returns>

@@ -7,7 +7,7 @@ public sealed record ScheduleRequest
     private ScheduleRequest(ScheduleRequest other)
     {
         Proto = other.Proto.Clone();
-        (Times, Job, Policy, Etag) = (other.Times, other.Job, other.Policy, other.Etag);
+        (Times, Job, Policy, Etag, Version) = (other.Times, other.Job, other.Policy, other.Etag, other.Version);
     }
 
     /// <summary>
@@ -73,6 +73,12 @@ public sealed record ScheduleRequest
     public string Etag { get; init; } = "";
 
     /// <summary>
+    /// Orders the puts and deletes of this name, as <see cref="UniqueKey.Version"/> does for a key. It is not part of
+    /// the definition. Default: 0, which always applies.
+    /// </summary>
+    public long Version { get; init; }
+
+    /// <summary>
     /// Reads a schedule from JSON, in the same format as <c>POST /v1/schedules</c>: <c>{"name": "report", "cron": "30 2
     /// * * *", "job": {"type": "report"}}</c>.
     /// </summary>
@@ -122,6 +128,12 @@ public sealed record ScheduleResult : IItemResult
 
     /// <summary>True if the schedule did not exist before.</summary>
     public bool IsCreated { get; init; }
+
+    /// <summary>
+    /// True if nothing was changed, because the name already has this <see cref="ScheduleRequest.Version"/> or a higher
+    /// one.
+    /// </summary>
+    public bool Superseded { get; init; }
 
     /// <summary>
     /// Identifies the change, for <see cref="ScheduleClient.UndoAsync"/>; empty if nothing was changed, and for a

@@ -44,6 +44,7 @@ internal static partial class Messages
         Key = unique.Key,
         Scope = (V1.UniqueScope)unique.Scope,
         OnConflict = (V1.UniqueConflict)unique.OnConflict,
+        Version = unique.Version,
     };
 
     public static UniqueKey? ToUnique(V1.UniqueKey? unique) => unique is null ? null : new UniqueKey
@@ -51,5 +52,6 @@ internal static partial class Messages
         Key = unique.Key,
         Scope = unique.Scope == 0 ? UniqueScope.WhileActive : (UniqueScope)unique.Scope,
         OnConflict = unique.OnConflict == 0 ? UniqueConflict.Reject : (UniqueConflict)unique.OnConflict,
+        Version = unique.Version,
     };
 }

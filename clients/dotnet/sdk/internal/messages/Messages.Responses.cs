@@ -6,17 +6,22 @@ namespace Sched.Sdk.Internal;
 internal static partial class Messages
 {
     public static SubmittedJob ToSubmitted(V1.SubmitJobResponse response) => new(
-        response.Id, response.Duplicate, ToTime(response.DueAt) ?? default, response.Revision, response.Existing);
+        response.Id, response.Duplicate, ToTime(response.DueAt) ?? default, response.Revision, response.Existing)
+    {
+        State = (JobState)response.State,
+        Superseded = response.Superseded,
+    };
+
+    public static CancelByKeyResult ToCancel(V1.CancelByKeyResponse response) =>
+        new() { Jobs = [.. response.Jobs.Select(job => ToCancel(job.Id, job))], Superseded = response.Superseded };
 
     public static CancelResult ToCancel(string id, V1.CancelResult result) =>
         result.ResultCase == V1.CancelResult.ResultOneofCase.Cancelled
-            ? new CancelResult
-            {
-                Id = id,
-                State = (JobState)result.Cancelled.State,
-                IsCancelling = result.Cancelled.Cancelling,
-            }
+            ? ToCancel(id, result.Cancelled)
             : new CancelResult { Id = id, Error = ToError(result.Error) };
+
+    private static CancelResult ToCancel(string id, V1.CancelledJob job) =>
+        new() { Id = id, State = (JobState)job.State, IsCancelling = job.Cancelling };
 
     public static ChangeResult ToChange(string id, V1.ChangeResult result) =>
         result.ResultCase == V1.ChangeResult.ResultOneofCase.Changed

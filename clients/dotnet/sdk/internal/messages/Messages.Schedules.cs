@@ -6,7 +6,7 @@ namespace Sched.Sdk.Internal;
 internal static partial class Messages
 {
     public static V1.PutSchedule ToPut(ScheduleRequest request) =>
-        new() { Schedule = request.ToMessage(), Etag = request.Etag };
+        new() { Schedule = request.ToMessage(), Etag = request.Etag, Version = request.Version };
 
     public static ScheduleResult ToSchedule(string name, V1.ScheduleResult result) =>
         result.ResultCase == V1.ScheduleResult.ResultOneofCase.Changed
@@ -16,6 +16,7 @@ internal static partial class Messages
                 Etag = result.Changed.Etag,
                 IsUnchanged = result.Changed.Unchanged,
                 IsCreated = result.Changed.Created,
+                Superseded = result.Changed.Superseded,
                 Change = result.Changed.Change,
                 Next = ToNext(result.Changed.Next),
                 Description = result.Changed.Description,
