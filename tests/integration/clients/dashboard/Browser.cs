@@ -33,6 +33,7 @@ public sealed class Browser : IAsyncLifetime
     {
         Assert.SkipWhen(_chromium is null, "There is no 'chromium' on the PATH.");
         var person = await _chromium!.NewContextAsync(new BrowserNewContextOptions { TimezoneId = "Asia/Tokyo" });
+        person.SetDefaultTimeout(120_000);
         return await person.NewPageAsync();
     }
 

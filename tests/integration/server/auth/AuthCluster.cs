@@ -43,15 +43,16 @@ public sealed class AuthCluster : IAsyncLifetime
     /// <summary>Creates an admin token as soon as there is a leader.</summary>
     internal static async Task<string> FirstTokenAsync(ScheddNode node)
     {
-        while (true)
+        using var client = AtSocket(node);
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
-                return (await AtSocket(node).CreateTokenAsync("test", V1.Role.Admin, "")).Secret;
+                return (await client.CreateTokenAsync("test", V1.Role.Admin, "")).Secret;
             }
-            catch (SchedException e) when (e.Reason == ErrorReasons.NoLeader)
+            catch (SchedException e) when (e.Code == ErrorCode.Unavailable && attempt < 5)
             {
-                // On a busy machine the first election can outlast the client's timeout.
+                // On a busy machine the node's startup and the first election can outlast the client's timeout.
             }
         }
     }
