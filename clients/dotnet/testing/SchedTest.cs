@@ -1,4 +1,6 @@
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
@@ -32,6 +34,7 @@ public sealed class SchedTest : IAsyncDisposable
 {
     private readonly Func<HttpClient> _createClient;
     private readonly Func<ValueTask> _stop;
+    private readonly HashSet<(string Id, long FencingToken)> _reportedFailures = [];
 
     private SchedTest(IServiceProvider services, Func<HttpClient> createClient, Func<ValueTask> stop) =>
         (Services, _createClient, _stop) = (services, createClient, stop);
@@ -51,6 +54,14 @@ public sealed class SchedTest : IAsyncDisposable
         get => Node.WaitTimeout;
         set => Node.WaitTimeout = value;
     }
+
+    /// <summary>
+    /// Strict mode: <see cref="RunDueAsync"/> and <see cref="AdvanceAsync"/> throw as soon as a job is dead, unknown or
+    /// expired. Each such job is reported once. A failed attempt that will be retried does not count. Default: false.
+    /// </summary>
+    public bool FailOnDeadJobs { get; set; }
+
+    private SchedClient Client => Services.GetRequiredService<SchedClient>();
 
     // The test node, which is disposed after the application's own services.
     private TestNode Node => Services.GetRequiredService<TestNode>();
@@ -111,6 +122,7 @@ public sealed class SchedTest : IAsyncDisposable
     /// </summary>
     /// <returns>A task that completes when nothing is left to do at the current time.</returns>
     /// <exception cref="TimeoutException">A handler runs for longer than <see cref="HandlerTimeout"/>.</exception>
+    /// <exception cref="SchedAssertionException">See <see cref="FailOnDeadJobs"/>.</exception>
     public Task RunDueAsync() => RunAsync(clockMoves: false);
 
     /// <summary>
@@ -121,6 +133,7 @@ public sealed class SchedTest : IAsyncDisposable
     /// <param name="time">How far to advance the clock.</param>
     /// <returns>A task that completes when everything due by then has run.</returns>
     /// <exception cref="TimeoutException">A handler runs for longer than <see cref="HandlerTimeout"/>.</exception>
+    /// <exception cref="SchedAssertionException">See <see cref="FailOnDeadJobs"/>.</exception>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="time"/> is negative.</exception>
     public async Task AdvanceAsync(TimeSpan time)
     {
@@ -131,6 +144,44 @@ public sealed class SchedTest : IAsyncDisposable
             Node.MoveTo(next < end ? next.Value : end);
         }
     }
+
+    /// <summary>
+    /// Lists the jobs of a message type, including those committed to the outbox, by due time. Jobs that have already
+    /// run are included, because the worker starts a due job immediately. Cancelled and replaced jobs are not.
+    /// </summary>
+    /// <typeparam name="T">The message type.</typeparam>
+    /// <returns>The jobs and their messages.</returns>
+    public async Task<IReadOnlyList<EnqueuedJob<T>>> ListEnqueuedAsync<T>()
+    {
+        while (await RelayOutboxAsync())
+        {
+        }
+
+        var messageType = (JsonTypeInfo<T>)Services.GetRequiredService<SchedOptions>().Json.GetTypeInfo(typeof(T));
+        var filter = new JobFilter { Type = Services.GetRequiredService<JobKinds>().Of(typeof(T)).Type };
+        return await Client.ListAsync(filter)
+            .Where(static job => job is { State: not JobState.Cancelled, IsDeleted: false })
+            .DistinctBy(static job => job.Id)
+            .OrderBy(static job => job.FirstDueAt)
+            .ThenBy(static job => job.Id, StringComparer.Ordinal)
+            .Select(job => new EnqueuedJob<T>(JsonSerializer.Deserialize(job.Payload.Span, messageType)!, job))
+            .ToListAsync();
+    }
+
+    /// <summary>Asserts that exactly one job of <see cref="ListEnqueuedAsync"/> matches.</summary>
+    /// <typeparam name="T">The message type.</typeparam>
+    /// <param name="match">Selects messages. Default: all messages of the type.</param>
+    /// <returns>The job, for further assertions, for example on its due time.</returns>
+    /// <exception cref="SchedAssertionException">No job matches, or several do.</exception>
+    public async Task<EnqueuedJob<T>> AssertEnqueuedAsync<T>(Func<T, bool>? match = null) =>
+        (await AssertCountAsync(1, match))[0];
+
+    /// <summary>Asserts that no job of <see cref="ListEnqueuedAsync"/> matches.</summary>
+    /// <typeparam name="T">The message type.</typeparam>
+    /// <param name="match">Selects messages. Default: all messages of the type.</param>
+    /// <returns>A task that completes when the assertion has passed.</returns>
+    /// <exception cref="SchedAssertionException">A job matches.</exception>
+    public Task AssertNotEnqueuedAsync<T>(Func<T, bool>? match = null) => AssertCountAsync(0, match);
 
     /// <summary>Stops the application and the node.</summary>
     /// <returns>A task that completes when both have stopped.</returns>
@@ -195,8 +246,9 @@ public sealed class SchedTest : IAsyncDisposable
             {
                 next = await Node.WhenIdleAsync(clockMoves);
             }
-            while (await Services.GetRequiredService<OutboxRelays>().RelayAsync(CancellationToken.None) > 0);
+            while (await RelayOutboxAsync());
 
+            await (FailOnDeadJobs ? AssertNoDeadJobsAsync() : Task.CompletedTask);
             return next;
         }
         catch (TimeoutException e)
@@ -208,11 +260,35 @@ public sealed class SchedTest : IAsyncDisposable
         }
     }
 
+    private async Task<bool> RelayOutboxAsync() =>
+        await Services.GetRequiredService<OutboxRelays>().RelayAsync(CancellationToken.None) > 0;
+
+    private async Task<EnqueuedJob<T>[]> AssertCountAsync<T>(int expected, Func<T, bool>? match)
+    {
+        var jobs = await ListEnqueuedAsync<T>();
+        var matches = jobs.Where(job => match?.Invoke(job.Message) ?? true).ToArray();
+        return matches.Length == expected ? matches : throw new SchedAssertionException(
+            $"Expected {expected} matching {typeof(T).Name} jobs, but found {matches.Length} among {jobs.Count}.",
+            [.. jobs.Select(static job => job.Job)]);
+    }
+
+    private async Task AssertNoDeadJobsAsync()
+    {
+        var failed = await Client
+            .ListAsync(new JobFilter { States = [JobState.Dead, JobState.Unknown, JobState.Expired] })
+            .Where(job => _reportedFailures.Add((job.Id, job.FencingToken)))
+            .ToListAsync();
+        if (failed.Count > 0)
+        {
+            throw new SchedAssertionException("These jobs have failed and will not be retried:", failed);
+        }
+    }
+
     private async Task<string> ListRunningAsync()
     {
         var running = new List<string>();
         var filter = new JobFilter { States = [JobState.Leased, JobState.Ready] };
-        await foreach (var job in Services.GetRequiredService<SchedClient>().ListAsync(filter))
+        await foreach (var job in Client.ListAsync(filter))
         {
             running.Add($"{job.Type} '{job.Id}'");
         }

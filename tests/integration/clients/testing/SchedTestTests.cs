@@ -29,6 +29,49 @@ public sealed class SchedTestTests
     }
 
     [Fact]
+    public async Task Assertions_see_waiting_and_finished_jobs_but_not_cancelled_ones()
+    {
+        await using var sched = await SchedTest.StartAsync(_notes.NewApplication(), Noon);
+        foreach (var (name, days) in new[] { ("late", 3), ("now", 0), ("cancelled", 1) })
+        {
+            await JobsOf(sched).EnqueueAsync(
+                new Try(name, 0), job => job with { Id = name, Delay = TimeSpan.FromDays(days) }, Cancelled);
+        }
+
+        await sched.Services.GetRequiredService<SchedClient>().CancelAsync("cancelled", cancellationToken: Cancelled);
+        await sched.RunDueAsync();
+
+        Assert.Equal(["now", "late"], (await sched.ListEnqueuedAsync<Try>()).Select(static job => job.Message.Name));
+        var late = await sched.AssertEnqueuedAsync<Try>(static message => message.Name == "late");
+        Assert.Equal((JobState.Scheduled, Noon.AddDays(3)), (late.Job.State, late.Job.DueAt));
+        await sched.AssertNotEnqueuedAsync<Try>(static message => message.Name == "cancelled");
+        await sched.AssertNotEnqueuedAsync<Export>();
+
+        await Assert.ThrowsAsync<SchedAssertionException>(() => sched.AssertEnqueuedAsync<Export>());
+        await Assert.ThrowsAsync<SchedAssertionException>(() => sched.AssertEnqueuedAsync<Try>());
+        var failure = await Assert.ThrowsAsync<SchedAssertionException>(() => sched.AssertNotEnqueuedAsync<Try>());
+        Assert.Equal(["now", "late"], failure.Jobs.Select(static job => job.Id));
+    }
+
+    [Fact]
+    public async Task In_strict_mode_a_dead_job_fails_the_test_once_and_a_retry_does_not()
+    {
+        await using var sched = await SchedTest.StartAsync(_notes.NewApplication(), Noon);
+        sched.FailOnDeadJobs = true;
+        var retry = new RetryPolicy { MaxAttempts = 2, Delays = [TimeSpan.FromHours(1)] };
+        await JobsOf(sched).EnqueueAsync(new Try("flaky", 1), job => job with { Retry = retry }, Cancelled);
+        await JobsOf(sched).EnqueueAsync(new Try("broken", 9), job => job with { Id = "x", Retry = retry }, Cancelled);
+        await sched.RunDueAsync();
+
+        // The job would be past its retention at the end.
+        var failure = await Assert.ThrowsAsync<SchedAssertionException>(
+            () => sched.AdvanceAsync(TimeSpan.FromDays(30)));
+
+        Assert.Equal(("x", JobState.Dead), (Assert.Single(failure.Jobs).Id, failure.Jobs[0].State));
+        await sched.RunDueAsync();
+    }
+
+    [Fact]
     public async Task A_handler_that_waits_for_hours_takes_no_time()
     {
         await using var sched = await SchedTest.StartAsync(_notes.NewApplication(), Noon);
