@@ -14,7 +14,7 @@ internal sealed partial class HandlerScope(
 
     public async ValueTask<JobResult> RunAsync(JobEntry entry, JobContext job, CancellationToken cancellationToken)
     {
-        jobOutputLogger.Begin(job);
+        jobOutputLogger.Begin(job, entry.Handler);
         var scope = scopes.CreateAsyncScope();
         try
         {

@@ -105,6 +105,24 @@ public sealed class HostingTests
         stream.Next(Kind.Ack);
     }
 
+    [Theory]
+    [InlineData(null, "own\nplain\nWarning: slow query\n")]
+    [InlineData("Microsoft.EntityFrameworkCore", "own\nplain\nSELECT 1\nWarning: slow query\n")]
+    [InlineData("Npgsql", "own\nplain\nWarning: slow query\n")]
+    public void The_job_output_has_only_warnings_of_libraries_unless_a_rule_names_them(string? rule, string output)
+    {
+        using var application = new FakeApplication(
+            new JobCatalog().Add<LibraryUser>(),
+            services => services.Configure<LoggerFilterOptions>(filters => filters.Rules.Add(
+                new LoggerFilterRule(rule is null ? null : "Sched", rule, LogLevel.Information, null))));
+        application.Start();
+        var stream = application.Cluster.NextStream();
+        stream.Welcome();
+        stream.Send(Leases(("library-user", "")));
+
+        Assert.Equal(output, TakeOutput(application));
+    }
+
     [Fact]
     public void A_handler_can_fail_a_job_without_retries()
     {
@@ -480,6 +498,18 @@ public sealed class HostingTests
             log.LogInformation("half done");
             await Task.Yield();
             log.LogWarning(new InvalidOperationException("empty"), "no paper");
+        }
+    }
+
+    private sealed class LibraryUser(ILoggerFactory logs) : IJob
+    {
+        public Task RunAsync(JobContext job, CancellationToken cancellationToken)
+        {
+            logs.CreateLogger("Sched.Billing.Invoices").LogInformation("own");
+            logs.CreateLogger("Billing").LogInformation("plain");
+            logs.CreateLogger("Microsoft.EntityFrameworkCore.Database.Command").LogInformation("SELECT 1");
+            logs.CreateLogger("Microsoft.EntityFrameworkCore.Query").LogWarning("slow query");
+            return Task.CompletedTask;
         }
     }
 
