@@ -407,7 +407,7 @@ internal static class ApiErrors
         ResultCode.TooManyTokens => AuthErrors.TooManyTokens(what),
         ResultCode.TokenNotFound => AuthErrors.TokenNotFound(what),
         ResultCode.NotYourSet => AuthErrors.NotYourSet(what),
-        ResultCode.NotYourRules => AuthErrors.NotYourRules(what),
+        ResultCode.LimitOverridden => AuthErrors.LimitOverridden(what),
         ResultCode.AlertNotFound => new(StatusCode.NotFound, ErrorReason.AlertNotFound,
             $"Alert {what} is not firing. List alerts with: schedctl status", ("alert", what)),
         ResultCode.TooManyNamespaces => LimitReached("namespaces", Limits.NamespacesMax),

@@ -63,9 +63,9 @@ internal static class AuthErrors
         $"The schedules of '{set}' belong to an application with a different token. Give this application its own "
         + "name with Sched:Name.");
 
-    public static ApiError NotYourRules(string queue) => new(
+    public static ApiError LimitOverridden(string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
-        $"The concurrency limit of queue '{queue}' was set by an operator or another application, and was not changed.",
+        $"A limit of queue '{queue}' was set by an operator or another application, and was not changed.",
         ("queue", queue));
 
     public static ApiError NoPing() => new(

@@ -58,8 +58,8 @@ public sealed record PutQueue(string Namespace, string Name, RunPolicy Defaults)
     public long AgingMs { get; init; }
 
     /// <summary>
-    /// The ID of the application that sent the command; 0 for an operator. An application can change only the
-    /// concurrency limit, and cannot override a limit set by an operator or another application.
+    /// The ID of the application that sent the command; 0 for an operator. An application changes only the
+    /// limits, and cannot override a limit set by an operator or another application.
     /// </summary>
     public long Application { get; init; }
 }

@@ -133,8 +133,11 @@ public enum ResultCode : byte
 
     TooManyBatches = 47,
 
-    /// <summary>An operator or another application has set the queue's policy.</summary>
-    NotYourRules = 48,
+    /// <summary>
+    /// A limit that an application declares did not take effect, because an operator has set it or another application
+    /// has declared the queue's limits.
+    /// </summary>
+    LimitOverridden = 48,
 
     /// <summary>The batch has reached its limit of <see cref="Limits.JobsPerBatch"/> jobs.</summary>
     BatchFull = 49,

@@ -53,34 +53,34 @@ internal sealed class QueueCommands(
             return Result.Of(rejection);
         }
 
-        var by = isKnown ? queues[number].ConcurrencyBy : 0;
-        if (put.Application != 0 && by != 0 && by != put.Application)
-        {
-            return Result.Of(ResultCode.NotYourRules);
-        }
-
-        // From here on the command cannot fail.
         var queue = isKnown ? queues[number] : queues.AddQueue(space, put.Name);
-        var atOnce = put.Limits.All.MaxConcurrency;
         if (put.Application != 0)
         {
-            queue.ConcurrencyBy = put.Application;
-            ready.SetLimits(queue, WithMaxConcurrency(queue.Limits, atOnce));
-            return Result.Of(ResultCode.Done);
+            return Result.Of(Declare(queue, put.Application, put.Limits));
         }
 
-        // If the operator specifies no concurrency limit, preserve the limit that an application has set.
-        var isLeft = atOnce == 0 && by is not (0 or QueueSettings.Person);
-        queue.ConcurrencyBy = isLeft ? by : atOnce == 0 ? 0 : QueueSettings.Person;
+        // A declared limit stays the application's unless the operator gives it a different value.
+        queue.Declared &= ~(put.Limits.Kinds & put.Limits.DifferenceTo(queue.Limits));
         queue.Defaults = put.Defaults with { Delivery = Delivery.AtLeastOnce };
         queue.AgingMs = put.AgingMs;
         queues.SetHistory(queue, put.History);
-        ready.SetLimits(queue, isLeft ? WithMaxConcurrency(put.Limits, queue.Limits.All.MaxConcurrency) : put.Limits);
+        ready.SetLimits(queue, put.Limits.With(queue.Declared, queue.Limits));
         return Result.Of(ResultCode.Done);
     }
 
-    private static QueueLimits WithMaxConcurrency(QueueLimits limits, int atOnce) =>
-        limits with { All = limits.All with { MaxConcurrency = atOnce } };
+    /// <summary>Replaces the limits that an application has declared. An operator's limits stay as they are.</summary>
+    private ResultCode Declare(QueueState queue, long application, QueueLimits limits)
+    {
+        if (queue.Declared != LimitKinds.None && queue.DeclaredBy != application)
+        {
+            return ResultCode.LimitOverridden;
+        }
+
+        var overridden = queue.Limits.Kinds & ~queue.Declared;
+        (queue.Declared, queue.DeclaredBy) = (limits.Kinds & ~overridden, application);
+        ready.SetLimits(queue, limits.With(overridden, queue.Limits));
+        return queue.Declared == limits.Kinds ? ResultCode.Done : ResultCode.LimitOverridden;
+    }
 
     public Result Delete(DeleteQueue delete)
     {

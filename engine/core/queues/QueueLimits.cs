@@ -7,7 +7,36 @@ public readonly record struct QueueLimits(RunLimit All, RunLimit PerKey)
 {
     public bool HasRate => All.Rate.IsSet || PerKey.Rate.IsSet;
 
+    /// <summary>The limits that are set.</summary>
+    internal LimitKinds Kinds => DifferenceTo(default);
+
+    internal LimitKinds DifferenceTo(QueueLimits other) =>
+        (All.MaxConcurrency == other.All.MaxConcurrency ? LimitKinds.None : LimitKinds.Concurrency)
+        | (All.Rate.IsSameAs(other.All.Rate) ? LimitKinds.None : LimitKinds.Rate)
+        | (PerKey.MaxConcurrency == other.PerKey.MaxConcurrency ? LimitKinds.None : LimitKinds.KeyConcurrency)
+        | (PerKey.Rate.IsSameAs(other.PerKey.Rate) ? LimitKinds.None : LimitKinds.KeyRate);
+
+    /// <summary>Returns these limits, with those of the given kinds taken from <paramref name="other"/>.</summary>
+    internal QueueLimits With(LimitKinds kinds, QueueLimits other) => new(
+        new RunLimit(
+            (kinds.HasFlag(LimitKinds.Concurrency) ? other : this).All.MaxConcurrency,
+            (kinds.HasFlag(LimitKinds.Rate) ? other : this).All.Rate),
+        new RunLimit(
+            (kinds.HasFlag(LimitKinds.KeyConcurrency) ? other : this).PerKey.MaxConcurrency,
+            (kinds.HasFlag(LimitKinds.KeyRate) ? other : this).PerKey.Rate));
+
     internal QueueLimits Pass(ref SnapshotFields fields) => new(All.Pass(ref fields), PerKey.Pass(ref fields));
+}
+
+/// <summary>A selection of a queue's four limits.</summary>
+[Flags]
+internal enum LimitKinds : byte
+{
+    None = 0,
+    Concurrency = 1,
+    Rate = 2,
+    KeyConcurrency = 4,
+    KeyRate = 8,
 }
 
 /// <summary>A concurrency limit and a rate limit. Zero means unlimited.</summary>
@@ -26,4 +55,6 @@ public readonly record struct RunLimit(int MaxConcurrency, Rate Rate)
 public readonly record struct Rate(int Count, long PeriodMs, int Burst)
 {
     public bool IsSet => Count > 0;
+
+    internal bool IsSameAs(Rate other) => this == other || !(IsSet || other.IsSet);
 }

@@ -5,12 +5,6 @@ namespace Sched.Engine;
 /// </summary>
 internal struct QueueSettings
 {
-    /// <summary>
-    /// The value of <see cref="ConcurrencyBy"/> when an operator, rather than an application, set the concurrency
-    /// limit.
-    /// </summary>
-    public const long Person = -1;
-
     public long LeavesMs;
     public RunPolicy Defaults;
     public QueueLimits Limits;
@@ -19,10 +13,11 @@ internal struct QueueSettings
     public bool IsPaused;
     public string Note;
 
-    /// <summary>
-    /// The ID of the application that set the concurrency limit; -1 if an operator set it, and 0 if there is no limit.
-    /// </summary>
-    public long ConcurrencyBy;
+    /// <summary>The limits that an application has declared in code. An operator has set the others.</summary>
+    public LimitKinds Declared;
+
+    /// <summary>The ID of the application that has declared them. It has no meaning if there are none.</summary>
+    public long DeclaredBy;
 
     public static QueueSettings None => new() { Defaults = RunPolicy.Unset, Note = "" };
 
@@ -36,6 +31,7 @@ internal struct QueueSettings
         AgingMs = fields.Pass(AgingMs),
         IsPaused = fields.Pass(IsPaused),
         Note = fields.Pass(Note),
-        ConcurrencyBy = fields.Pass(ConcurrencyBy),
+        Declared = fields.Pass(Declared),
+        DeclaredBy = fields.Pass(DeclaredBy),
     };
 }

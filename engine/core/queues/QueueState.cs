@@ -42,8 +42,11 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// <summary>See <see cref="QueueView.AgingMs"/>.</summary>
     public ref long AgingMs => ref _settings.AgingMs;
 
-    /// <summary>See <see cref="QueueSettings.ConcurrencyBy"/>.</summary>
-    public ref long ConcurrencyBy => ref _settings.ConcurrencyBy;
+    /// <summary>See <see cref="QueueSettings.Declared"/>.</summary>
+    public ref LimitKinds Declared => ref _settings.Declared;
+
+    /// <summary>See <see cref="QueueSettings.DeclaredBy"/>.</summary>
+    public ref long DeclaredBy => ref _settings.DeclaredBy;
 
     /// <summary>
     /// For a deleted queue, when to check whether its history has expired; 0 if not deleted. Set to <see cref="Free"/>

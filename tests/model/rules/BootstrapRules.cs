@@ -108,45 +108,65 @@ internal sealed class BootstrapRules(ModelState state)
             return;
         }
 
-        var by = space.Queues.GetValueOrDefault(put.Name)?.ConcurrencyBy;
-        if (put.Application != 0 && by is not null && by != put.Application)
-        {
-            Expect.Code(result, ResultCode.NotYourRules);
-            return;
-        }
-
-        Expect.Code(result, ResultCode.Done);
         space.Queues.TryAdd(put.Name, new ModelQueue(space, put.Name));
         var queue = space.Queues[put.Name];
-        var limits = put.Limits;
-        if (put.Application != 0)
+        if (put.Application != 0 && queue.Declared.Values.Any(by => by != put.Application))
         {
-            queue.ConcurrencyBy = put.Application;
-            queue.SetLimits(
-                queue.Limits with { All = queue.Limits.All with { MaxConcurrency = limits.All.MaxConcurrency } });
+            Expect.Code(result, ResultCode.LimitOverridden);
             return;
         }
 
-        if (limits.All.MaxConcurrency == 0 && by > 0)
+        var isOverridden = false;
+        var limits = new QueueLimits(
+            new RunLimit(
+                Choose(0, put.Limits.All.MaxConcurrency, queue.Limits.All.MaxConcurrency),
+                Choose(1, put.Limits.All.Rate, queue.Limits.All.Rate)),
+            new RunLimit(
+                Choose(2, put.Limits.PerKey.MaxConcurrency, queue.Limits.PerKey.MaxConcurrency),
+                Choose(3, put.Limits.PerKey.Rate, queue.Limits.PerKey.Rate)));
+        Expect.Code(result, isOverridden ? ResultCode.LimitOverridden : ResultCode.Done);
+        queue.SetLimits(limits);
+        if (queue.Rate.Rule != limits.All.Rate)
         {
-            limits = limits with { All = limits.All with { MaxConcurrency = queue.Limits.All.MaxConcurrency } };
+            queue.Rate = new ModelRate(limits.All.Rate, state.SteadyMs);
         }
-        else
+
+        if (put.Application != 0)
         {
-            queue.ConcurrencyBy = limits.All.MaxConcurrency == 0 ? null : 0;
+            return;
         }
 
         var runTimeoutMs = put.Defaults.RunTimeoutMs == 0 ? RunPolicy.NoLimitMs : put.Defaults.RunTimeoutMs;
         var retries = put.Defaults.MaxAttempts == 0 ? RunPolicy.Default : put.Defaults;
         queue.Defaults = retries with { RunTimeoutMs = runTimeoutMs, Delivery = Delivery.AtLeastOnce };
-        queue.SetLimits(limits);
         queue.History = put.History;
         state.LongestHistoryHours = Math.Max(
             state.LongestHistoryHours, Math.Max(put.History.SucceededHours, put.History.FailedHours));
         queue.AgingMs = put.AgingMs;
-        if (queue.Rate.Rule != put.Limits.All.Rate)
+
+        // Returns the value that one limit has after the command. The default value means no limit.
+        T Choose<T>(int limit, T wanted, T current)
+            where T : struct
         {
-            queue.Rate = new ModelRate(put.Limits.All.Rate, state.SteadyMs);
+            var (isWanted, isDeclared) = (!wanted.Equals(default(T)), queue.Declared.ContainsKey(limit));
+            if (put.Application == 0 && isDeclared && (!isWanted || wanted.Equals(current)))
+            {
+                return current;
+            }
+
+            if (put.Application != 0 && !isDeclared && !current.Equals(default(T)))
+            {
+                isOverridden |= isWanted;
+                return current;
+            }
+
+            queue.Declared.Remove(limit);
+            if (put.Application != 0 && isWanted)
+            {
+                queue.Declared[limit] = put.Application;
+            }
+
+            return wanted;
         }
     }
 

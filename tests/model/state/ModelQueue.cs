@@ -28,10 +28,8 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
     /// <summary>A run that has waited this long is treated as one priority higher; 0 disables aging.</summary>
     public long AgingMs { get; set; }
 
-    /// <summary>
-    /// The application that set the concurrency limit; 0 if an operator set it, null if there is no limit.
-    /// </summary>
-    public long? ConcurrencyBy { get; set; }
+    /// <summary>The application that has declared each limit, by the limit's number.</summary>
+    public Dictionary<int, long> Declared { get; } = [];
 
     public bool IsPaused { get; set; }
     public string Note { get; set; } = "";

@@ -53,12 +53,10 @@ internal sealed partial class DeclaredSchedules(
     /// <summary>
     /// Completes when the declared queue limits are applied, or when another build turns out to own the schedule set.
     /// </summary>
-    public Task QueuesAreLimited => LimitedQueues.Any() ? _limited.Task : Task.CompletedTask;
+    public Task QueuesAreLimited =>
+        settings.Queues.Values.Any(static queue => queue.HasLimits) ? _limited.Task : Task.CompletedTask;
 
     private string Set => settings.Name ?? application.ApplicationName;
-
-    private IEnumerable<KeyValuePair<string, QueueOptions>> LimitedQueues =>
-        settings.Queues.Where(static queue => queue.Value.MaxConcurrency is not null);
 
     /// <summary>
     /// Renews this build's claim on the schedule set while the application runs, and applies the declared schedules
@@ -253,23 +251,15 @@ internal sealed partial class DeclaredSchedules(
     /// <summary>Applies the declared queue limits, unless an operator or another application has set them.</summary>
     private async Task PutQueuesAsync(CancellationToken cancellationToken)
     {
-        foreach (var (name, rules) in LimitedQueues)
+        foreach (var (name, options) in settings.Queues)
         {
             try
             {
-                await new QueueService.QueueServiceClient(client.Invoker).PutQueueAsync(
-                    new()
-                    {
-                        Namespace = client.Namespace,
-                        Name = name,
-                        Set = Set,
-                        Limits = new() { MaxConcurrency = rules.MaxConcurrency!.Value },
-                    },
-                    cancellationToken: cancellationToken);
+                await client.Admin.DeclareQueueLimitsAsync(name, options.Limits, Set, cancellationToken);
             }
             catch (SchedException error) when (error.Reason == ErrorReasons.PermissionDenied)
             {
-                if (_named.Add($"queue {name}"))
+                if (options.HasLimits && _named.Add($"queue {name}"))
                 {
                     Log.OtherRules(logger, error.Message);
                 }

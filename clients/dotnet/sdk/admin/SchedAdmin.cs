@@ -61,14 +61,31 @@ public sealed class SchedAdmin
         string name, QueuePolicy? policy = null, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
+        return PutQueueAsync(Messages.ToQueue(_namespace, name, policy ?? new QueuePolicy()), cancellationToken);
+    }
 
-        // Reject a limit of 0: the caller would expect it to block all jobs, but the protocol treats 0 as "no limit".
-        ArgumentOutOfRangeException.ThrowIfLessThan(policy?.Limits?.MaxConcurrency ?? 1, 1, nameof(policy));
-        ArgumentOutOfRangeException.ThrowIfLessThan(policy?.Limits?.MaxConcurrencyPerKey ?? 1, 1, nameof(policy));
-        var request = Messages.ToQueue(_namespace, name, policy ?? new QueuePolicy());
-        return _core.CallAsync(
-            (invoker, options) => new V1Queues(invoker).PutQueueAsync(request, options),
-            static response => response.Revision,
+    /// <summary>
+    /// Replaces the limits that an application declares for a queue, and creates the queue if necessary. The queue's
+    /// other settings, and any limit that an operator has set, stay as they are. Idempotent.
+    /// </summary>
+    /// <param name="name">The queue's name.</param>
+    /// <param name="limits">All limits that the application declares.</param>
+    /// <param name="application">The name of the application's schedule set.</param>
+    /// <param name="cancellationToken">Cancels the request. The queue may still be changed.</param>
+    /// <returns>The cluster revision that includes the change.</returns>
+    /// <exception cref="ArgumentOutOfRangeException">A limit is less than 1.</exception>
+    /// <exception cref="SchedException">
+    /// <see cref="ErrorReasons.PermissionDenied"/>: an operator has set one of these limits, and only the others took
+    /// effect; or another application declares limits for the queue.
+    /// </exception>
+    public Task<long> DeclareQueueLimitsAsync(
+        string name, QueueLimits limits, string application, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        ArgumentNullException.ThrowIfNull(limits);
+        ArgumentException.ThrowIfNullOrEmpty(application);
+        return PutQueueAsync(
+            new() { Namespace = _namespace, Name = name, Limits = Messages.ToLimits(limits), Set = application },
             cancellationToken);
     }
 
@@ -157,4 +174,10 @@ public sealed class SchedAdmin
                 cancellationToken);
         });
     }
+
+    private Task<long> PutQueueAsync(V1.PutQueueRequest request, CancellationToken cancellationToken) =>
+        _core.CallAsync(
+            (invoker, options) => new V1Queues(invoker).PutQueueAsync(request, options),
+            static response => response.Revision,
+            cancellationToken);
 }

@@ -22,9 +22,22 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
             ',', cluster.Nodes.Nodes.Select(static node => $"http://{node.Address}"));
         var done = new TaskCompletionSource<string>();
         builder.Services.AddSingleton(done);
+        var limits = new QueueLimits
+        {
+            MaxConcurrency = 1,
+            Rate = new RateLimit { Count = 20, Burst = 3 },
+            MaxConcurrencyPerKey = 4,
+            KeyRate = new RateLimit { Count = 500, Period = TimeSpan.FromMinutes(1) },
+        };
         builder.AddSched(
             new JobCatalog().Add<Greeter, Greeting>().Add<Report>(ScheduleTimes.Daily(new TimeOnly(3, 0))),
-            static sched => sched.Queues["greetings"] = new QueueOptions { MaxConcurrency = 1 });
+            sched => sched.Queues["greetings"] = new QueueOptions
+            {
+                MaxConcurrency = limits.MaxConcurrency,
+                Rate = limits.Rate,
+                MaxConcurrencyPerKey = limits.MaxConcurrencyPerKey,
+                KeyRate = limits.KeyRate,
+            });
         using var shop = builder.Build();
         await shop.StartAsync(Stop);
         var jobs = shop.Services.GetRequiredService<IJobClient>();
@@ -44,7 +57,7 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
         await Eventually.HoldsAsync(
             async () => (await client.Schedules.ListAsync(cancellationToken: Stop).CountAsync(Stop)) == 2
                 && (await cluster.Connect(cluster.Nodes[0].Token).Admin.ListQueuesAsync(Stop))
-                    .Any(static queue => queue is { Name: "greetings", Policy.Limits.MaxConcurrency: 1 }),
+                    .Any(queue => queue.Name == "greetings" && queue.Policy.Limits == limits),
             "the schedules and the rules are there");
 
         var health = await shop.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Stop);

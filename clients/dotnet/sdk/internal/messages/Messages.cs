@@ -13,13 +13,7 @@ internal static partial class Messages
         Name = name,
         Retry = ToPolicy(rules.Retry),
         RunTimeout = ToDuration(rules.RunTimeout),
-        Limits = rules.Limits is not { } limits ? null : new V1.QueueLimits
-        {
-            MaxConcurrency = ToCount(limits.MaxConcurrency),
-            Rate = ToRate(limits.Rate),
-            MaxConcurrencyPerKey = ToCount(limits.MaxConcurrencyPerKey),
-            KeyRate = ToRate(limits.KeyRate),
-        },
+        Limits = rules.Limits is { } limits ? ToLimits(limits) : null,
         Retention = new V1.RetentionPolicy
         {
             Succeeded = ToDuration(rules.SucceededRetention),
@@ -27,6 +21,20 @@ internal static partial class Messages
         },
         Aging = ToDuration(rules.Aging),
     };
+
+    public static V1.QueueLimits ToLimits(QueueLimits limits)
+    {
+        // Reject a limit of 0: the caller would expect it to block all jobs, but the protocol treats 0 as "no limit".
+        ArgumentOutOfRangeException.ThrowIfLessThan(limits.MaxConcurrency ?? 1, 1, nameof(limits));
+        ArgumentOutOfRangeException.ThrowIfLessThan(limits.MaxConcurrencyPerKey ?? 1, 1, nameof(limits));
+        return new()
+        {
+            MaxConcurrency = ToCount(limits.MaxConcurrency),
+            Rate = ToRate(limits.Rate),
+            MaxConcurrencyPerKey = ToCount(limits.MaxConcurrencyPerKey),
+            KeyRate = ToRate(limits.KeyRate),
+        };
+    }
 
     // Rounds up to milliseconds, the cluster's resolution, so that the job never runs early.
     public static Timestamp ToTimestamp(DateTimeOffset due)
