@@ -61,7 +61,7 @@ public sealed class SchedAdmin
         string name, QueuePolicy? policy = null, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
-        return PutQueueAsync(Messages.ToQueue(_namespace, name, policy ?? new QueuePolicy()), cancellationToken);
+        return SendAsync(Messages.ToQueue(_namespace, name, policy ?? new QueuePolicy()), cancellationToken);
     }
 
     /// <summary>
@@ -84,7 +84,7 @@ public sealed class SchedAdmin
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(limits);
         ArgumentException.ThrowIfNullOrEmpty(application);
-        return PutQueueAsync(
+        return SendAsync(
             new() { Namespace = _namespace, Name = name, Limits = Messages.ToLimits(limits), Set = application },
             cancellationToken);
     }
@@ -175,7 +175,7 @@ public sealed class SchedAdmin
         });
     }
 
-    private Task<long> PutQueueAsync(V1.PutQueueRequest request, CancellationToken cancellationToken) =>
+    private Task<long> SendAsync(V1.PutQueueRequest request, CancellationToken cancellationToken) =>
         _core.CallAsync(
             (invoker, options) => new V1Queues(invoker).PutQueueAsync(request, options),
             static response => response.Revision,
