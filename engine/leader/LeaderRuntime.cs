@@ -214,10 +214,10 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// <summary>
     /// Handles a polling worker's heartbeat. Returns whether the handler should stop, or null if the lease is lost.
     /// </summary>
-    public async Task<bool?> RenewAsync(SessionId session, FencingToken token)
+    public async Task<bool?> RenewAsync(SessionId session, FencingToken token, (int Percent, string Note)? progress)
     {
         await WhenServingAsync();
-        return await _sessions.RenewAsync(session, token);
+        return await _sessions.RenewAsync(session, token, progress);
     }
 
     /// <summary>The leader's view of a session's worker, or null if the session is not open.</summary>

@@ -60,12 +60,14 @@ internal sealed partial class WorkerEndpoint
             throw ApiErrors.InvalidField("lease", "pass the 'lease' of a job returned by PollJobs.").ToException();
         }
 
+        ApiErrors.ThrowIf(ErrorOfProgress(request));
+        (int, string)? progress = request.Progress is { } report ? (report.Percent, report.Note) : null;
         return node.Scheduler.RunAsync(async () =>
         {
             ApiErrors.ThrowIf(ErrorOf(session, Caller.Of(context).Principal));
             if (request is { AckCase: AckLeaseRequest.AckOneofCase.Heartbeat, Heartbeat: true })
             {
-                return await node.Runtime.RenewAsync(session, lease.Token) is { } mustStop
+                return await node.Runtime.RenewAsync(session, lease.Token, progress) is { } mustStop
                     ? new AckLeaseResponse { Cancelling = mustStop }
                     : throw ApiErrors.Of(ResultCode.LeaseLost, request.Lease)!.ToException();
             }
@@ -97,6 +99,12 @@ internal sealed partial class WorkerEndpoint
         | (request.HeldLeases.Any(static each => !LeaseName.TryParse(each, out _))
             ? ApiErrors.InvalidField("held_leases", "pass the 'lease' of each job that the worker is still running.")
             : null);
+
+    private static ApiError? ErrorOfProgress(AckLeaseRequest request) =>
+        request.Progress is not { } progress ? null
+            : request.Heartbeat
+                ? WorkerMapper.ErrorOf(new Progress { Percent = progress.Percent, Note = progress.Note })
+            : ApiErrors.InvalidField("progress", "send it only with \"heartbeat\": true.");
 
     private static long HoldMsOf(PollJobsRequest request) =>
         request.SessionTtl is { } hold ? Times.BoundedMs(hold) : Limits.HoldMsDefault;

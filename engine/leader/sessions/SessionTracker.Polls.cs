@@ -40,7 +40,7 @@ internal sealed partial class SessionTracker
     /// Renews a polling worker's session. Returns null if the lease is lost, true if its handler should stop, and false
     /// otherwise.
     /// </summary>
-    public async Task<bool?> RenewAsync(SessionId id, FencingToken token)
+    public async Task<bool?> RenewAsync(SessionId id, FencingToken token, (int Percent, string Note)? progress)
     {
         if (_sessions.GetValueOrDefault(NumberOf(id)) is not { } session)
         {
@@ -48,10 +48,16 @@ internal sealed partial class SessionTracker
         }
 
         await KeepAliveAsync(session);
-        return LeasesOf(session).Leases
+        var mustStop = LeasesOf(session).Leases
             .Where(lease => lease.Token == token)
             .Select(lease => (bool?)(lease.Run.IsCancelling || NowMs - lease.Run.LeasedMs >= lease.RunTimeoutMs))
             .FirstOrDefault();
+        if (mustStop is not null && progress is var (percent, note))
+        {
+            session.Progress[token.Value] = new RunProgress(percent, note, NowMs);
+        }
+
+        return mustStop;
     }
 
     // Returns the session's numeric ID; 0 if there is no such session.
