@@ -85,7 +85,7 @@ public static class ContentHash
     private static ulong HashOfRare(in NewJob job)
     {
         var policy = job.Spec.Policy ?? RunPolicy.Unset;
-        Span<byte> rare = stackalloc byte[51 + (sizeof(long) * Limits.DelaysMax)];
+        Span<byte> rare = stackalloc byte[51 + (sizeof(long) * (Limits.DelaysMax + 1))];
         BinaryPrimitives.WriteInt64LittleEndian(rare, policy.MaxAgeMs);
         BinaryPrimitives.WriteInt64LittleEndian(rare[8..], policy.RunTimeoutMs);
         BinaryPrimitives.WriteInt64LittleEndian(rare[16..], job.Spec.StartDeadlineMs);
@@ -100,6 +100,14 @@ public static class ContentHash
         foreach (var ms in policy.Delays.Ms)
         {
             BinaryPrimitives.WriteInt64LittleEndian(rare[length..], ms);
+            length += sizeof(long);
+        }
+
+        // A higher version under an old ID must not be taken for a duplicate, because that would silently drop it. The
+        // version is negated to distinguish it from a retry delay.
+        if (job.Spec.Unique is { Version: not 0 and var version })
+        {
+            BinaryPrimitives.WriteInt64LittleEndian(rare[length..], -version);
             length += sizeof(long);
         }
 

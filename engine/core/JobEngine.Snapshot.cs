@@ -68,6 +68,7 @@ public sealed partial class JobEngine : ISnapshotPart
         EngineSection.Tokens => _tokens,
         EngineSection.Settings => _settings,
         EngineSection.Batches => _batches,
+        EngineSection.Versions => _queues.Versions,
         _ => throw new ArgumentOutOfRangeException(nameof(section), section, "Unknown snapshot section."),
     };
 

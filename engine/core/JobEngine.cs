@@ -169,6 +169,7 @@ public sealed partial class JobEngine : IDisposable
         _entry.Begin(in header, effects);
         _pool.Trim();
         _batches.RemoveExpired();
+        _queues.Versions.RemoveExpired();
         foreach (var command in commands)
         {
             GiveRows(command);
@@ -278,6 +279,7 @@ public sealed partial class JobEngine : IDisposable
             SubmitJobs submit => _submitHandler.Submit(submit),
             SubmitBlock submit => _submitHandler.Submit(submit),
             CancelJobs cancel => _jobMutationHandler.Cancel(cancel),
+            CancelByKey cancel => _jobMutationHandler.Cancel(cancel),
             RequeueJobs requeue => _jobMutationHandler.Requeue(requeue),
             RescheduleJobs change => _jobMutationHandler.Reschedule(change),
             MoveJobs move => _jobMutationHandler.Move(move),

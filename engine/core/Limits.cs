@@ -441,6 +441,17 @@ public static class Limits
     /// </summary>
     public const long HistoryKeptMsMin = 3_600_000;
 
+    /// <summary>
+    /// How long the highest version of a unique key or schedule name is retained after it was last raised. A repeated
+    /// or reordered operation is detected for this long.
+    /// </summary>
+    /// <remarks>This equals the default retention of a succeeded job, and therefore of its ID.</remarks>
+    public const long VersionKeptMs = 24 * 3_600_000L;
+
+    /// <summary>The bytes that each retained version counts toward its namespace's byte quota.</summary>
+    /// <remarks>This is about the memory that its row and its index entry use.</remarks>
+    public const int VersionBytes = 64;
+
     /// <summary>The maximum number of finished jobs retained per queue.</summary>
     public const long OutcomesKeptPerQueue = 1_000_000;
 

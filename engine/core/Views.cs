@@ -95,6 +95,7 @@ public sealed record NamespaceView(string Name, NamespaceLimits Limits)
     /// <summary>The number of follow-ups of finished jobs that have not been submitted yet.</summary>
     public long FollowUps { get; init; }
 
+    /// <summary>What the live jobs and the retained versions count toward the byte quota.</summary>
     public long PayloadBytes { get; init; }
 
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>

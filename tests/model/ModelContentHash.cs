@@ -37,7 +37,7 @@ public static class ModelContentHash
     }
 
     // Serializes the rarely used options: ages and deadlines, hashes of the unique key and the follow-up jobs, three
-    // enums, and the retry delays.
+    // enums, the retry delays, and the key's negated version.
     private static byte[]? RareOf(NewJob job)
     {
         using var bytes = new MemoryStream();
@@ -53,6 +53,10 @@ public static class ModelContentHash
             writer.Write((byte)(job.Spec.Unique?.Scope ?? 0));
             writer.Write((byte)(job.Spec.Unique?.OnConflict ?? 0));
             Array.ForEach([.. (job.Spec.Policy?.Delays ?? default).Ms], writer.Write);
+            if (job.Spec.Unique is { Version: not 0 } versioned)
+            {
+                writer.Write(-versioned.Version);
+            }
         }
 
         var empty = BitConverter.GetBytes(Hash([]));

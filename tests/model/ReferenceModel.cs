@@ -63,6 +63,11 @@ public sealed class ReferenceModel
         }
 
         _state.RemoveBatches(batch => batch.HasExpired(_state.SteadyMs) && !_state.OwedBy(batch).Any());
+        foreach (var space in _state.Namespaces.Values)
+        {
+            space.Versions.RemoveExpired(_state.SteadyMs);
+        }
+
         _state.Changed.Clear();
         _state.GoneSchedules.Clear();
         _schedules.BeginEntry();
@@ -98,11 +103,15 @@ public sealed class ReferenceModel
     private void Check(Command command, Result result, EffectsReader effects, in EngineFacts facts)
     {
         _state.BeginCommand();
-        if (!_bootstrap.Permits(command, result))
+        if (_bootstrap.Permits(command, result))
         {
-            return;
+            Dispatch(command, result, effects, in facts);
+            _records.NumberOutcomes();
         }
+    }
 
+    private void Dispatch(Command command, Result result, EffectsReader effects, in EngineFacts facts)
+    {
         switch (command)
         {
             case Genesis or NewTerm or ResumeCluster or RecordAuditEvent or PutNamespace or DeleteNamespace or PutQueue
@@ -121,6 +130,9 @@ public sealed class ReferenceModel
                 _submits.Check(command, result, _records);
                 break;
             case CancelJobs cancel:
+                _cancels.Check(cancel, result, effects);
+                break;
+            case CancelByKey cancel:
                 _cancels.Check(cancel, result, effects);
                 break;
             case StepTime step:
@@ -162,8 +174,6 @@ public sealed class ReferenceModel
             default:
                 throw new ModelMismatchException("The reference model does not support this command.");
         }
-
-        _records.NumberOutcomes();
     }
 
     private void CheckFacts(in EngineFacts facts)

@@ -6,8 +6,8 @@ namespace Sched.Wire.Format;
 /// <summary>
 /// Layout of a job's spec in log entries and records: <c>head 1 | policy? | key? | rare? | body</c>. The head byte
 /// holds the priority in its top three bits, plus flags for the optional fields. <c>rare</c> holds rarely used options:
-/// <c>flags 1 | start deadline ms varint? | (unique key | scope 1 | on conflict 1)? | on-success template? | on-dead
-/// template?</c>.
+/// <c>flags 1 | start deadline ms varint? | (unique key | scope 1 | on conflict 1 | version varint? | owner 8?)? |
+/// on-success template? | on-dead template?</c>.
 /// </summary>
 internal static class JobSpecLayout
 {
@@ -21,8 +21,8 @@ internal static class JobSpecLayout
     private const int BitsInUse = HasPolicy | HasKey | HasRare | ((Limits.Priorities - 1) << PriorityShift);
 
     // The maximum size without the variable-length data: the head byte, policy, length prefixes, flags, start deadline,
-    // and the unique key's scope and conflict policy.
-    private const int FixedBytesMax = 1 + RunPolicyLayout.BytesMax + (5 * 5) + 1 + 10 + 2;
+    // and the unique key's scope, conflict policy, version and owner.
+    private const int FixedBytesMax = 1 + RunPolicyLayout.BytesMax + (5 * 5) + 1 + 10 + 2 + 10 + 8;
 
     [Flags]
     private enum OptionalFields : byte
@@ -32,7 +32,9 @@ internal static class JobSpecLayout
         Unique = 2,
         OnSuccess = 4,
         OnDead = 8,
-        All = StartDeadline | Unique | OnSuccess | OnDead,
+        KeyVersion = 16,
+        KeyOwner = 32,
+        All = StartDeadline | Unique | OnSuccess | OnDead | KeyVersion | KeyOwner,
     }
 
     public static int LengthMax(in JobSpec job) =>
@@ -79,6 +81,8 @@ internal static class JobSpecLayout
             output.WriteBytes(unique.Key.Span);
             output.WriteByte((byte)unique.Scope);
             output.WriteByte((byte)unique.OnConflict);
+            if (unique.Version != 0) { output.WriteVarint64(unique.Version); }
+            if (unique.Owner != 0) { output.WriteInt64(unique.Owner); }
         }
 
         if (optionalFields.HasFlag(OptionalFields.OnSuccess)) { output.WriteBytes(job.OnSuccess.Span); }
@@ -96,7 +100,7 @@ internal static class JobSpecLayout
         var read = job with
         {
             StartDeadlineMs = fields.HasFlag(OptionalFields.StartDeadline) ? input.ReadVarint64("start deadline") : 0,
-            Unique = fields.HasFlag(OptionalFields.Unique) ? ReadUnique(ref input) : null,
+            Unique = fields.HasFlag(OptionalFields.Unique) ? ReadUnique(ref input, fields) : null,
             OnSuccess = fields.HasFlag(OptionalFields.OnSuccess) ? input.ReadBytes("template after success") : default,
             OnDead = fields.HasFlag(OptionalFields.OnDead) ? input.ReadBytes("template after death") : default,
         };
@@ -109,12 +113,16 @@ internal static class JobSpecLayout
         return !key.IsEmpty ? key : throw input.Corrupt("key", "flagged as present but empty");
     }
 
-    private static UniqueRule ReadUnique(ref ByteReader input)
+    private static UniqueRule ReadUnique(ref ByteReader input, OptionalFields fields)
     {
         var rule = new UniqueRule(
             input.ReadBytes("unique key"),
             (UniqueScope)input.ReadByte("scope"),
-            (UniqueConflict)input.ReadByte("on conflict"));
+            (UniqueConflict)input.ReadByte("on conflict"))
+        {
+            Version = fields.HasFlag(OptionalFields.KeyVersion) ? input.ReadVarint64("key version") : 0,
+            Owner = fields.HasFlag(OptionalFields.KeyOwner) ? input.ReadInt64("key owner") : 0,
+        };
         return Enum.IsDefined(rule.Scope) && Enum.IsDefined(rule.OnConflict)
             ? rule
             : throw input.Corrupt("unique key", "its policy is unknown");
@@ -123,6 +131,8 @@ internal static class JobSpecLayout
     private static OptionalFields RareOf(in JobSpec job) =>
         (job.StartDeadlineMs == 0 ? OptionalFields.None : OptionalFields.StartDeadline)
         | (job.Unique is null ? OptionalFields.None : OptionalFields.Unique)
+        | (job.Unique is null or { Version: 0 } ? OptionalFields.None : OptionalFields.KeyVersion)
+        | (job.Unique is null or { Owner: 0 } ? OptionalFields.None : OptionalFields.KeyOwner)
         | (job.OnSuccess.IsEmpty ? OptionalFields.None : OptionalFields.OnSuccess)
         | (job.OnDead.IsEmpty ? OptionalFields.None : OptionalFields.OnDead);
 }

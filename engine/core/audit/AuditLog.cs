@@ -83,7 +83,11 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
         DeleteNamespace delete => new AuditRow(AuditAction.DeleteNamespace, delete.Name, []),
         SilenceAlert quiet => new AuditRow(
             AuditAction.SilenceAlert, quiet.Key.Namespace, [quiet.Key.Name, quiet.Key.Object]),
-        CancelJobs { IsByOwner: true } => null,
+        CancelJobs { IsByOwner: true } or RescheduleJobs { IsByOwner: true } or CancelByKey { Owner: not 0 } => null,
+        CancelByKey cancel => new AuditRow(AuditAction.CancelJobs, cancel.Namespace, [$"unique-key={Utf8(cancel.Key)}"])
+        {
+            Jobs = result.Items.Length,
+        },
         CancelJobs cancel => OfJobs(AuditAction.CancelJobs, cancel.Namespace, cancel.Jobs, result),
         RequeueJobs requeue => OfJobs(AuditAction.RequeueJobs, requeue.Namespace, requeue.Jobs, result),
         RescheduleJobs change => OfJobs(AuditAction.RescheduleJobs, change.Namespace, change.Jobs, result),

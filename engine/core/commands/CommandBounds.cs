@@ -21,7 +21,7 @@ internal static class CommandBounds
         && job.Batch.Length <= NameBytesMax
         && (job.Schedule.IsEmpty || job is { DueIsDelay: true, DueMs: 0 })
         && job.Spec.Key.Length <= NameBytesMax
-        && (job.Spec.Unique is not { } unique || unique.Key.Length <= NameBytesMax)
+        && (job.Spec.Unique is not { } unique || unique is { Key.Length: <= NameBytesMax, Version: >= 0 })
         && (long)job.Spec.OnSuccess.Length + job.Spec.OnDead.Length <= Limits.FollowUpBytesMax
         && job.Spec.Body.Length <= BlobBytesMax
         && IsSpan(job.Spec.StartDeadlineMs)
@@ -36,6 +36,13 @@ internal static class CommandBounds
         && jobs.Position % JobBlock.PartJobs == 0
         && jobs.Spec is { Unique: null, Body.Length: <= BlobBytesMax - ushort.MaxValue }
         && Hold(new NewJob { Spec = jobs.Spec });
+
+    public static bool Hold(CancelByKey cancel) => cancel is { Key.Length: <= NameBytesMax, Version: >= 0 };
+
+    public static bool Hold(ChangeSchedules change) =>
+        IsNote(change.Note)
+        && (change.Versions.Length == 0
+            || (change.IsDelete && change.Versions.Length == change.Names.Length && change.Versions.Min() >= 0));
 
     public static bool Hold(RunPolicy policy)
     {
@@ -72,6 +79,7 @@ internal static class CommandBounds
 
     public static bool Hold(in ScheduleSpec schedule) =>
         schedule.Name.Length <= NameBytesMax
+        && schedule.Version >= 0
         && schedule.Definition.Length <= BlobBytesMax
         && schedule.BackfillAfterMs is null or <= Limits.DueMsMax
         && Hold(schedule.Job)

@@ -118,6 +118,19 @@ public sealed record CancelJobs(string Namespace, JobRef[] Jobs, bool Force) : C
 }
 
 /// <summary>
+/// Cancels the waiting job of a unique key and asks its running jobs to stop. The result has one item for each of these
+/// jobs, newest first.
+/// </summary>
+public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : Command
+{
+    /// <summary>See <see cref="UniqueRule.Version"/>.</summary>
+    public long Version { get; init; }
+
+    /// <summary>See <see cref="UniqueRule.Owner"/>.</summary>
+    public long Owner { get; init; }
+}
+
+/// <summary>
 /// Requeues dead jobs with their attempts reset. A job whose outcome is unknown because its worker was lost may have
 /// run already, so it is requeued only if the caller allows a duplicate run.
 /// </summary>
@@ -128,7 +141,11 @@ public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDupl
 /// </summary>
 public sealed record RescheduleJobs(
     string Namespace, JobRef[] Jobs, long DueMs, bool DueIsDelay, bool AllowDuplicateRun)
-    : Command;
+    : Command
+{
+    /// <summary>See <see cref="CancelJobs.IsByOwner"/>.</summary>
+    public bool IsByOwner { get; init; }
+}
 
 /// <summary>Moves waiting jobs to another queue of their namespace.</summary>
 public sealed record MoveJobs(string Namespace, JobRef[] Jobs, string Queue) : Command;
@@ -220,7 +237,20 @@ public sealed record ReleaseRuns(uint Session, RunRef[] Runs) : Command
 }
 
 /// <summary>No two live jobs may have the same unique key.</summary>
-public sealed record UniqueRule(ReadOnlyMemory<byte> Key, UniqueScope Scope, UniqueConflict OnConflict);
+public sealed record UniqueRule(ReadOnlyMemory<byte> Key, UniqueScope Scope, UniqueConflict OnConflict)
+{
+    /// <summary>
+    /// Orders the operations on the key: an operation is superseded unless its version is higher than the retained
+    /// version. 0 for an operation that always applies.
+    /// </summary>
+    public long Version { get; init; }
+
+    /// <summary>
+    /// The ID of a caller that may replace and cancel only its own jobs; 0 for a caller that may cancel any job. Each
+    /// owner has its own versions.
+    /// </summary>
+    public long Owner { get; init; }
+}
 
 /// <summary>How long a job keeps its unique key.</summary>
 public enum UniqueScope : byte

@@ -141,4 +141,10 @@ public enum ResultCode : byte
 
     /// <summary>The batch has reached its limit of <see cref="Limits.JobsPerBatch"/> jobs.</summary>
     BatchFull = 49,
+
+    /// <summary>The unique key or schedule name already has this version or a higher one. Nothing changed.</summary>
+    Superseded = 50,
+
+    /// <summary>The unique key is held by a job that the caller may not cancel.</summary>
+    NotYourKey = 51,
 }

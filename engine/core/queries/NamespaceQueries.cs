@@ -27,6 +27,16 @@ public sealed class NamespaceQueries
         return isKnown;
     }
 
+    /// <summary>Whether an owner's version of a unique key is retained.</summary>
+    public bool HasKeyVersion(string space, ReadOnlySpan<byte> key, long owner) =>
+        _queues.TryFindNamespace(space, out var known)
+        && !_queues.Versions.IsNew(_queues.Versions.OfKey(known, key, version: 1, owner));
+
+    /// <summary>Whether an owner's version of a schedule name is retained.</summary>
+    public bool HasScheduleVersion(string space, ReadOnlySpan<byte> name, long owner) =>
+        _queues.TryFindNamespace(space, out var known)
+        && !_queues.Versions.IsNew(_queues.Versions.OfSchedule(known, name, version: 1, owner));
+
     public string NameOf(uint number) => _queues.Namespace(number).Name;
 
     public NamespaceView? Find(string name)
@@ -53,7 +63,7 @@ public sealed class NamespaceQueries
             Schedules = space.Schedules,
             LiveJobs = space.LiveJobs,
             FollowUps = space.FollowUps,
-            PayloadBytes = space.PayloadBytes,
+            PayloadBytes = space.PayloadBytes + (space.Versions * Limits.VersionBytes),
             Sessions = space.Sessions,
             Scheduled = scheduled,
             Ready = ready,

@@ -28,7 +28,7 @@ internal sealed class NamespaceState(uint number, string name)
     public bool IsDeleted { get; set; }
 
     /// <summary>True if nothing refers to the namespace any more, so its ID can be reused.</summary>
-    public bool IsFree => IsDeleted && KeptQueues == 0;
+    public bool IsFree => IsDeleted && KeptQueues == 0 && Versions == 0;
 
     /// <summary>The number of open worker sessions.</summary>
     public int Sessions { get; set; }
@@ -37,6 +37,9 @@ internal sealed class NamespaceState(uint number, string name)
 
     /// <summary>The number of follow-up jobs that are still pending for finished jobs.</summary>
     public long FollowUps { get; set; }
+
+    /// <summary>The number of retained versions. <see cref="VersionTable"/> recounts it from a snapshot.</summary>
+    public long Versions { get; set; }
 
     public long LiveJobs { get; private set; }
 
@@ -62,6 +65,12 @@ internal sealed class NamespaceState(uint number, string name)
     /// Checks whether the quota allows another job. Runs started by schedules are not subject to this check.
     /// </summary>
     public ResultCode CapacityForJob(int sizeClass) => CapacityFor(1, 1L << sizeClass);
+
+    /// <summary>Checks the byte quota, which covers live jobs, batch follow-ups and versions.</summary>
+    public ResultCode CapacityForBytes(long bytes) =>
+        PayloadBytes + _reservedBytes + (Versions * Limits.VersionBytes) + bytes > _limits.PayloadBytes
+            ? ResultCode.PayloadQuota
+            : ResultCode.Done;
 
     /// <summary>Checks a submission against the rate, job count and payload size quotas.</summary>
     public ResultCode CapacityForSubmit(int jobs, long payloadBytes, long nowMs) =>
@@ -109,15 +118,6 @@ internal sealed class NamespaceState(uint number, string name)
         _reservedBytes = fields.Pass(_reservedBytes);
     }
 
-    private ResultCode CapacityFor(int jobs, long payloadBytes)
-    {
-        if (LiveJobs + _reservedJobs + jobs > _limits.Jobs)
-        {
-            return ResultCode.JobQuota;
-        }
-
-        return PayloadBytes + _reservedBytes + payloadBytes > _limits.PayloadBytes
-            ? ResultCode.PayloadQuota
-            : ResultCode.Done;
-    }
+    private ResultCode CapacityFor(int jobs, long payloadBytes) =>
+        LiveJobs + _reservedJobs + jobs > _limits.Jobs ? ResultCode.JobQuota : CapacityForBytes(payloadBytes);
 }

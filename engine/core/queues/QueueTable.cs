@@ -16,6 +16,9 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
     // The longest retention that any queue has ever had.
     private int _longestHistoryHours = Limits.FailureKeptHours;
 
+    /// <summary>The versions of the namespaces' unique keys and schedule names.</summary>
+    public VersionTable Versions => field ??= new VersionTable(entry, this);
+
     public int Count => _queues.Count;
 
     public long LongestHistoryMs => _longestHistoryHours * RetentionPolicy.HourMs;
@@ -144,6 +147,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
         _rows.Dispose();
         _ofQueues.Dispose();
         _ofNamespaces.Dispose();
+        Versions.Dispose();
     }
 
     private void Place(QueueState queue)

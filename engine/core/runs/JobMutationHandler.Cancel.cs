@@ -23,6 +23,41 @@ internal sealed partial class JobMutationHandler
         return new Result(ResultCode.Done, answers, []);
     }
 
+    public Result Cancel(CancelByKey cancel)
+    {
+        if (!queues.TryFindNamespace(cancel.Namespace, out var space))
+        {
+            return Result.Of(ResultCode.NamespaceNotFound);
+        }
+
+        if (!CommandBounds.Hold(cancel))
+        {
+            return Result.Of(ResultCode.OutOfBounds);
+        }
+
+        var version = queues.Versions.OfKey(space, cancel.Key.Span, cancel.Version, cancel.Owner);
+        if (queues.Versions.IsSuperseded(in version))
+        {
+            return Result.Of(ResultCode.Superseded);
+        }
+
+        var isHeld = uniqueKeys.TryFindHolder(space.Number, cancel.Key.Span, out var holder, out var terms);
+        if (isHeld && !terms.YieldsTo(cancel.Owner))
+        {
+            return Result.Of(ResultCode.NotYourKey);
+        }
+
+        // A quota never prevents cancelling a job. The excess is at most one version for each job that it admitted.
+        if (!isHeld && queues.Versions.CapacityFor(space, in version) is not ResultCode.Done and var full)
+        {
+            return Result.Of(full);
+        }
+
+        // From here on the command cannot fail.
+        queues.Versions.Record(space, in version);
+        return new Result(ResultCode.Done, isHeld ? CancelWithPredecessors(holder) : [], []);
+    }
+
     public ItemResult Cancel(long seq, bool isForced)
     {
         // Cancelling a run also cancels the jobs that it added to its batch.
@@ -61,6 +96,18 @@ internal sealed partial class JobMutationHandler
 
     /// <summary>Cancels a waiting job that is replaced by a newer job with the same unique key.</summary>
     public void Replace(long seq, long newer) => EndWaiting(seq, isDeleted: false, replacedBy: newer);
+
+    // Cancels the holder of a unique key and the leased jobs that the key would otherwise revert to.
+    private ItemResult[] CancelWithPredecessors(long holder)
+    {
+        List<long> seqs = [holder];
+        while (runs.Successions.TryFindOlder(seqs[^1], out var takeover))
+        {
+            seqs.Add(takeover.Older);
+        }
+
+        return [.. seqs.Select(seq => Cancel(seq, isForced: false))];
+    }
 
     private void EndWaiting(long seq, bool isDeleted, long replacedBy = 0)
     {

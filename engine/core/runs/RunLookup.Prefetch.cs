@@ -34,6 +34,9 @@ internal sealed partial class RunLookup
             case CancelJobs cancel:
                 Want(cancel.Namespace, cancel.Jobs);
                 break;
+            case CancelByKey cancel when queues.TryFindNamespace(cancel.Namespace, out var space):
+                reads.WantName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, cancel.Key.Span));
+                break;
             case RequeueJobs requeue:
                 Want(requeue.Namespace, requeue.Jobs);
                 break;

@@ -301,7 +301,7 @@ internal sealed partial class RunTransitions(
             else
             {
                 runs.Successions.Remove(taken.Older);
-                reads.Put(new NameRecord { Key = taken.Key, Seq = taken.Older, ContentHash = (ulong)taken.Scope });
+                reads.Put(new NameRecord { Key = taken.Key, Seq = taken.Older, ContentHash = taken.Terms.Bits });
             }
         }
 

@@ -18,6 +18,14 @@ public sealed record ChangeSchedules(string Namespace, ReadOnlyMemory<byte>[] Na
     /// <summary>A human-readable reason for the pause. Empty keeps the existing note.</summary>
     public string Note { get; init; } = "";
 
+    /// <summary>For a delete, one <see cref="UniqueRule.Version"/> for each name; empty for none.</summary>
+    public long[] Versions { get; init; } = [];
+
+    /// <summary>Whose versions these are: see <see cref="UniqueRule.Owner"/>.</summary>
+    public long VersionOwner { get; init; }
+
+    public bool IsDelete => Change is ScheduleChange.Delete or ScheduleChange.DeleteAndCancel;
+
     /// <summary>See <see cref="ChangeAuthor.Call"/>.</summary>
     public long Call { get; init; }
 }
@@ -118,6 +126,12 @@ public readonly record struct ScheduleSpec
 
     /// <summary>The expected revision; 0 for any, -1 if the schedule must not exist.</summary>
     public long Revision { get; init; }
+
+    /// <summary>Orders the puts and deletes of the name: see <see cref="UniqueRule.Version"/>.</summary>
+    public long Version { get; init; }
+
+    /// <summary>Whose version this is: see <see cref="UniqueRule.Owner"/>.</summary>
+    public long VersionOwner { get; init; }
 
     /// <summary>
     /// The job that each occurrence runs. It has no ID, due time or unique key. Its content hash is computed over the

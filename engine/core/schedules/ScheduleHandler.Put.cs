@@ -43,9 +43,13 @@ internal sealed partial class ScheduleHandler
 
         var isKnown = schedules.TryGetSlotByName(NumberOf(space, in spec), out var slot);
         var revision = isKnown ? schedules[slot].Revision : 0;
+        var version = VersionOf(space, in spec);
+        var versionCapacity = queues.Versions.CapacityFor(space, in version);
         var hasCapacity = spec.Job.Spec.Policy is not { } asked || runs.Policies.HasCapacityFor(space.Number, asked);
         return new ItemResult(
-            isKnown && schedules[slot].ContentHash == spec.Job.ContentHash ? ResultCode.Duplicate
+            queues.Versions.IsSuperseded(in version) ? ResultCode.Superseded
+            : versionCapacity != ResultCode.Done ? versionCapacity
+            : isKnown && schedules[slot].ContentHash == spec.Job.ContentHash ? ResultCode.Duplicate
             : spec.Revision != 0 && spec.Revision != (isKnown ? revision : -1) ? ResultCode.RevisionConflict
             : !isKnown && schedules.Count + created >= Limits.SchedulesMax ? ResultCode.TooManySchedules
             : !isKnown && !space.HasCapacityForSchedules(created + 1) ? ResultCode.ScheduleQuota
@@ -57,7 +61,29 @@ internal sealed partial class ScheduleHandler
     private long NumberOf(NamespaceState space, in ScheduleSpec spec) =>
         JobIds.KeyNumberOf(entry.HashKey, space.Number, spec.Name.Span);
 
+    private VersionStamp VersionOf(NamespaceState space, in ScheduleSpec spec) =>
+        queues.Versions.OfSchedule(space, spec.Name.Span, spec.Version, spec.VersionOwner);
+
     private ItemResult Put(NamespaceState space, in ScheduleSpec spec, string queueName, ChangeAuthor by)
+    {
+        var result = PutDefinition(space, in spec, queueName, by);
+        if (spec.Version == 0 || result.Code is not (ResultCode.Done or ResultCode.Duplicate))
+        {
+            return result;
+        }
+
+        queues.Versions.Record(space, VersionOf(space, in spec));
+
+        // An unfinished delete has paused the schedule. If this put supersedes it, nothing else would end the pause.
+        if (schedules.TryGetSlotByName(NumberOf(space, in spec), out var slot) && schedules[slot].IsHalfDeleted)
+        {
+            Resume(slot, catchesUp: false, by);
+        }
+
+        return result;
+    }
+
+    private ItemResult PutDefinition(NamespaceState space, in ScheduleSpec spec, string queueName, ChangeAuthor by)
     {
         var admitted = Admit(space, in spec);
         if (admitted.Code != ResultCode.Done)

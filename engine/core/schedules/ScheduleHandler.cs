@@ -21,7 +21,7 @@ internal sealed partial class ScheduleHandler(
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        if (!CommandBounds.IsNote(change.Note))
+        if (!CommandBounds.Hold(change))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
@@ -29,13 +29,31 @@ internal sealed partial class ScheduleHandler(
         var answers = new ItemResult[change.Names.Length];
         for (var i = 0; i < answers.Length; i++)
         {
-            var name = JobIds.KeyNumberOf(entry.HashKey, space.Number, change.Names[i].Span);
-            answers[i] = schedules.TryGetSlotByName(name, out var slot)
-                ? Change(slot, change, new ChangeAuthor(entry.Caller, change.Call))
-                : new ItemResult(ResultCode.ScheduleNotFound);
+            answers[i] = Change(space, change.Names[i].Span, change.Versions.ElementAtOrDefault(i), change);
         }
 
         return new Result(ResultCode.Done, answers, []);
+    }
+
+    private ItemResult Change(NamespaceState space, ReadOnlySpan<byte> name, long number, ChangeSchedules change)
+    {
+        var version = queues.Versions.OfSchedule(space, name, number, change.VersionOwner);
+        if (queues.Versions.IsSuperseded(in version))
+        {
+            return new ItemResult(ResultCode.Superseded);
+        }
+
+        // A versioned delete of a missing schedule succeeds, because it may have overtaken the put.
+        var result = schedules.TryGetSlotByName(JobIds.KeyNumberOf(entry.HashKey, space.Number, name), out var slot)
+            ? Change(slot, change, new ChangeAuthor(entry.Caller, change.Call))
+            : new ItemResult(
+                version.IsNone ? ResultCode.ScheduleNotFound : queues.Versions.CapacityFor(space, in version));
+        if (result.Code == ResultCode.Done)
+        {
+            queues.Versions.Record(space, in version);
+        }
+
+        return result;
     }
 
     /// <summary>Returns the change's sequence number; 0 if nothing changed.</summary>
@@ -48,7 +66,7 @@ internal sealed partial class ScheduleHandler(
         }
 
         // There is no need to fire due occurrences before a delete, because the delete would cancel them anyway.
-        if (change is ScheduleChange.Delete or ScheduleChange.DeleteAndCancel)
+        if (command.IsDelete)
         {
             return Delete(slot, change == ScheduleChange.DeleteAndCancel, by);
         }

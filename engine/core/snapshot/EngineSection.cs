@@ -23,4 +23,5 @@ public enum EngineSection : ushort
     Notices = 16,
     Tokens = 17,
     Settings = 18,
+    Versions = 19,
 }

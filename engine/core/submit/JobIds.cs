@@ -34,6 +34,11 @@ public static class JobIds
     private const byte TextKind = 2;
     private const byte UniqueKind = 3;
     private const byte SeriesKind = 4;
+    private const byte KeyVersionKind = 5;
+    private const byte ScheduleVersionKind = 6;
+
+    // The longest prefix of a hashed name: a namespace, a kind and an owner.
+    private const int HeadBytesMax = 4 + 1 + 8;
 
     /// <summary>Generates the ID for a job submitted without an ID.</summary>
     public static Guid FromSeq(long seq)
@@ -146,6 +151,17 @@ public static class JobIds
         return (long)(HashOf(key, head, name).Low >> 1) | 1;
     }
 
+    /// <summary>A positive number that identifies one owner's version of a unique key or schedule name.</summary>
+    internal static long VersionNameOf(
+        HashKey key, uint namespaceNumber, bool isSchedule, long owner, ReadOnlySpan<byte> name)
+    {
+        Span<byte> head = stackalloc byte[HeadBytesMax];
+        BinaryPrimitives.WriteUInt32LittleEndian(head, namespaceNumber);
+        head[4] = isSchedule ? ScheduleVersionKind : KeyVersionKind;
+        BinaryPrimitives.WriteInt64LittleEndian(head[5..], owner);
+        return (long)(HashOf(key, head, name).Low >> 1) | 1;
+    }
+
     private static NameKey NameKeyOf(HashKey key, uint namespaceNumber, byte kind, ReadOnlySpan<byte> name)
     {
         Span<byte> head = stackalloc byte[5];
@@ -161,7 +177,7 @@ public static class JobIds
     {
         var length = head.Length + name.Length;
         Span<byte> text = name.Length <= CommandBounds.NameBytesMax
-            ? stackalloc byte[5 + CommandBounds.NameBytesMax]
+            ? stackalloc byte[HeadBytesMax + CommandBounds.NameBytesMax]
             : new byte[length];
         head.CopyTo(text);
         name.CopyTo(text[head.Length..]);

@@ -83,6 +83,7 @@ internal sealed partial class SubmitHandler(
 
         var batch = asked.Batch.IsEmpty ? null : history.Batches.Index.Find(space.Number, asked.Batch.Span);
         var key = default(NameKey);
+        var isSuperseded = asked.Spec.Unique is not null && queues.Versions.IsSuperseded(VersionOf(space, in asked));
         if (!asked.Id.IsEmpty)
         {
             key = JobIds.KeyOf(entry.HashKey, space.Number, asked.Id.Span);
@@ -90,8 +91,16 @@ internal sealed partial class SubmitHandler(
             {
                 var isSame = name.ContentHash == asked.ContentHash
                     && (batch is null || history.Batches.BatchOf(name.Seq) == batch);
-                return old with { Code = isSame ? ResultCode.Duplicate : ResultCode.JobIdReused };
+                if (isSame || !isSuperseded)
+                {
+                    return old with { Code = isSame ? ResultCode.Duplicate : ResultCode.JobIdReused };
+                }
             }
+        }
+
+        if (isSuperseded)
+        {
+            return new ItemResult(ResultCode.Superseded);
         }
 
         if (!asked.Batch.IsEmpty && CapacityIn(batch) is not ResultCode.Done and var closed)
@@ -112,7 +121,8 @@ internal sealed partial class SubmitHandler(
         }
 
         // Follow-ups skip the quota check, because a follow-up takes over the quota that its parent job used.
-        if (asked.Follows is null && CapacityFor(space, in asked) is not ResultCode.Done and var full)
+        var version = VersionOf(space, in asked);
+        if (asked.Follows is null && CapacityFor(space, in asked, in version) is not ResultCode.Done and var full)
         {
             return new ItemResult(full);
         }
@@ -142,6 +152,7 @@ internal sealed partial class SubmitHandler(
         }
 
         // From here on the item cannot fail.
+        queues.Versions.Record(space, in version);
         if (asked.Follows is null)
         {
             space.CountSubmits(entry.SteadyMs);
@@ -168,6 +179,13 @@ internal sealed partial class SubmitHandler(
         _ => ResultCode.Done,
     };
 
-    private ResultCode CapacityFor(NamespaceState space, in NewJob asked) =>
-        runs.IsFull ? ResultCode.TooManyJobs : space.CapacityForSubmit(1, 1L << asked.Spec.SizeClass, entry.SteadyMs);
+    private ResultCode CapacityFor(NamespaceState space, in NewJob asked, in VersionStamp version)
+    {
+        var bytes = 1L << asked.Spec.SizeClass;
+        var code = runs.IsFull ? ResultCode.TooManyJobs : space.CapacityForSubmit(1, bytes, entry.SteadyMs);
+        return code == ResultCode.Done ? queues.Versions.CapacityFor(space, in version, bytes) : code;
+    }
+
+    private VersionStamp VersionOf(NamespaceState space, in NewJob asked) =>
+        asked.Spec.Unique is { } rule ? queues.Versions.OfKey(space, rule.Key.Span, rule.Version, rule.Owner) : default;
 }

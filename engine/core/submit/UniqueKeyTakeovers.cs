@@ -8,9 +8,9 @@ namespace Sched.Engine;
 /// <param name="Newer">The run that took over the key. It may have succeeded since.</param>
 /// <param name="MustWait">Whether the newer run must wait for the older run to finish.</param>
 /// <param name="Key">The key.</param>
-/// <param name="Scope">How long the older run keeps the key.</param>
+/// <param name="Terms">The terms on which the older run holds the key.</param>
 internal readonly record struct UniqueKeyTakeover(
-    long Older, long Newer, bool MustWait, NameKey Key, UniqueScope Scope);
+    long Older, long Newer, bool MustWait, NameKey Key, KeyTerms Terms);
 
 /// <summary>
 /// Tracks the leased runs whose unique key has been taken over by a newer job. Each run has at most one takeover.
@@ -54,6 +54,6 @@ internal sealed class UniqueKeyTakeovers
             fields.Pass(each.Newer),
             fields.Pass(each.MustWait),
             fields.Pass(each.Key),
-            fields.Pass(each.Scope)),
+            fields.Pass(each.Terms)),
         each => Set(in each));
 }

@@ -13,25 +13,34 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
     public ItemResult? Check(uint space, UniqueRule? unique, out KeyClaim claim)
     {
         claim = default;
-        if (unique is not { } rule || !TryFindLast(space, in rule, out var last, out var scope))
+        if (unique is not { } rule || !TryFindHolder(space, rule.Key.Span, out var last, out var terms))
         {
             return null;
         }
 
         var result = lookup.Show(last);
         var isLeased = result.State == RunState.Leased;
-        if (isLeased && (scope == UniqueScope.WhilePending || rule.OnConflict == UniqueConflict.Latest))
+        var isReplacing = rule.OnConflict is UniqueConflict.Replace or UniqueConflict.Latest;
+        var mayTake = terms.YieldsTo(rule.Owner);
+        if (isReplacing && !mayTake)
         {
-            claim = new KeyClaim(Running: last, scope, MustWait: scope != UniqueScope.WhilePending);
+            return new ItemResult(ResultCode.NotYourKey);
+        }
+
+        // Taking the key from a leased job also needs permission, because it cancels that job's retries.
+        var isReleased = terms.Scope == UniqueScope.WhilePending;
+        if (isLeased && mayTake && (isReleased || rule.OnConflict == UniqueConflict.Latest))
+        {
+            claim = new KeyClaim(Running: last, terms, MustWait: !isReleased);
             return null;
         }
 
-        if (!isLeased && rule.OnConflict is UniqueConflict.Replace or UniqueConflict.Latest)
+        if (!isLeased && isReplacing)
         {
             // The new job replaces the existing one. If the existing job was blocked by a running job, so is the new
             // one.
             runs.Successions.TryFindOlder(last, out var place);
-            claim = new KeyClaim(place.Older, place.Scope, place.MustWait, Replaced: last);
+            claim = new KeyClaim(place.Older, place.Terms, place.MustWait, Replaced: last);
             return null;
         }
 
@@ -45,7 +54,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
 
     /// <summary>Whether the last job to acquire this job's unique key is still live.</summary>
     public bool IsTaken(in JobRecord job) =>
-        job.Spec.Unique is { } rule && TryFindLast(job.Namespace, in rule, out _, out _);
+        job.Spec.Unique is { } rule && TryFindHolder(job.Namespace, rule.Key.Span, out _, out _);
 
     /// <summary>Assigns the unique key to a job that has just become live.</summary>
     public void Take(in JobRecord job, in KeyClaim claim = default)
@@ -56,24 +65,25 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
         }
 
         var key = JobIds.UniqueKeyOf(entry.HashKey, job.Namespace, rule.Key.Span);
-        reads.Put(new NameRecord { Key = key, Seq = job.Seq, ContentHash = (ulong)rule.Scope });
+        reads.Put(new NameRecord { Key = key, Seq = job.Seq, ContentHash = KeyTerms.Of(rule).Bits });
         if (claim.Running > 0)
         {
-            runs.Successions.Set(new UniqueKeyTakeover(claim.Running, job.Seq, claim.MustWait, key, claim.Scope));
+            runs.Successions.Set(new UniqueKeyTakeover(claim.Running, job.Seq, claim.MustWait, key, claim.Terms));
         }
     }
 
-    private bool TryFindLast(uint space, in UniqueRule rule, out long seq, out UniqueScope scope)
+    /// <summary>Finds the last job to acquire a key; false if there is none, or it has finished.</summary>
+    public bool TryFindHolder(uint space, ReadOnlySpan<byte> name, out long seq, out KeyTerms terms)
     {
-        var isKnown = reads.TryGetName(JobIds.UniqueKeyOf(entry.HashKey, space, rule.Key.Span), out var key);
-        (seq, scope) = (key.Seq, (UniqueScope)key.ContentHash);
+        var isKnown = reads.TryGetName(JobIds.UniqueKeyOf(entry.HashKey, space, name), out var key);
+        (seq, terms) = (key.Seq, new KeyTerms(key.ContentHash));
         return isKnown && runs.Live[key.Seq];
     }
 }
 
 /// <summary>What happens to other jobs when a new job takes their unique key.</summary>
 /// <param name="Running">The leased job whose key is taken over; 0 for none.</param>
-/// <param name="Scope">How long the leased job keeps the key.</param>
+/// <param name="Terms">The terms on which the leased job holds the key.</param>
 /// <param name="MustWait">Whether the new job must wait for the leased job to finish.</param>
 /// <param name="Replaced">The job that the new job replaces; 0 for none.</param>
-internal readonly record struct KeyClaim(long Running, UniqueScope Scope, bool MustWait, long Replaced = 0);
+internal readonly record struct KeyClaim(long Running, KeyTerms Terms, bool MustWait, long Replaced = 0);

@@ -37,7 +37,11 @@ internal static class CommandSplitter
         MoveJobs move => move with { Jobs = move.Jobs[range] },
         DeleteJobs delete => delete with { Jobs = delete.Jobs[range] },
         PutSchedules put => Take(put, range),
-        ChangeSchedules change => change with { Names = change.Names[range] },
+        ChangeSchedules change => change with
+        {
+            Names = change.Names[range],
+            Versions = change.Versions.Length == 0 ? [] : change.Versions[range],
+        },
         PlanOccurrences next => next with { Steps = next.Steps[range] },
         InstallTimeZoneData install => Take(install, range),
         _ => throw new ArgumentException($"{command.GetType().Name} cannot be split.", nameof(command)),

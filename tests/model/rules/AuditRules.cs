@@ -51,7 +51,11 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
 
         if (caller != "leader" && (isNoted || ids.Length > 0 || Look(command) != before))
         {
-            Add(new Row(command.GetType().Name, caller, string.Join(' ', ids.Take(3)), ids.Length, state.SteadyMs)
+            // A cancel by key is recorded like a cancel by ID, but names its key once instead of each job.
+            var (action, names) = command is CancelByKey byKey
+                ? (nameof(CancelJobs), new[] { $"unique-key={Encoding.UTF8.GetString(byKey.Key.Span)}" })
+                : (command.GetType().Name, ids);
+            Add(new Row(action, caller, string.Join(' ', names.Take(3)), ids.Length, state.SteadyMs)
             {
                 Target = (command as MoveJobs)?.Queue ?? "",
                 Namespace = NamespaceOf(command),
@@ -129,6 +133,8 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
     {
         var jobs = command switch
         {
+            CancelJobs { IsByOwner: true } or RescheduleJobs { IsByOwner: true } => [],
+            CancelByKey { Owner: 0 } => [.. result.Items.Select(static job => new JobRef(JobIds.TextFromSeq(job.Seq)))],
             CancelJobs cancel => cancel.Jobs,
             RequeueJobs requeue => requeue.Jobs,
             RescheduleJobs change => change.Jobs,
@@ -151,6 +157,7 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
     private static string NamespaceOf(Command command) => command switch
     {
         CancelJobs cancel => cancel.Namespace,
+        CancelByKey cancel => cancel.Namespace,
         RequeueJobs requeue => requeue.Namespace,
         RescheduleJobs change => change.Namespace,
         MoveJobs move => move.Namespace,

@@ -32,6 +32,34 @@ internal sealed class CancelRules(ModelState state)
         }
     }
 
+    public void Check(CancelByKey cancel, Result result, EffectsReader effects)
+    {
+        if (!state.Namespaces.TryGetValue(cancel.Namespace, out var space))
+        {
+            Expect.Code(result, ResultCode.NamespaceNotFound);
+            return;
+        }
+
+        var version = ModelVersion.OfKey(cancel.Key, cancel.Version, cancel.Owner);
+        var runs = state.Keys.JobsOf(space.Name, cancel.Key);
+        var code = space.Versions.IsSuperseded(version) ? ResultCode.Superseded
+            : runs.Length == 0 ? space.CapacityFor(version, state)
+            : Array.TrueForAll(runs, run => ModelKeys.MayDisplace(cancel.Owner, run)) ? ResultCode.Done
+            : ResultCode.NotYourKey;
+        Expect.Code(result, code);
+        Expect.Number(result.Items.Length, code == ResultCode.Done ? runs.Length : 0, "The number of answers");
+        if (code != ResultCode.Done)
+        {
+            return;
+        }
+
+        space.Versions.Record(version, state.SteadyMs);
+        foreach (var (run, item) in runs.Zip(result.Items))
+        {
+            Expect.Answer(item, Cancel(run, isForced: false, effects), run, $"cancel of {version.Name}");
+        }
+    }
+
     public ResultCode Cancel(ModelRun run, bool isForced, EffectsReader effects)
     {
         var hasMore = HasMore(run);

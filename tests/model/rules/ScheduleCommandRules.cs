@@ -101,11 +101,29 @@ internal sealed class ScheduleCommandRules(ModelState state)
             }
 
             var known = state.Schedules.GetValueOrDefault((put.Namespace, name));
-            var code = Put(space, known, in put.Schedules[i], put.Queues[put.Schedules[i].Job.Queue], records);
+            var code = PutInOrder(space, known, in put.Schedules[i], put.Queues[put.Schedules[i].Job.Queue], records);
             var now = state.Schedules.GetValueOrDefault((put.Namespace, name));
             var hasRevision = code != space.WhyNoQueue && code != ResultCode.Partial;
             ExpectAnswer(result.Items[i], code, hasRevision ? now : null, $"put of '{name}'");
         }
+    }
+
+    private ResultCode PutInOrder(
+        ModelNamespace space, ModelSchedule? known, in ScheduleSpec spec, string queueName, RecordRules records)
+    {
+        var version = ModelVersion.OfSchedule(Text(spec.Name), spec.Version, spec.VersionOwner);
+        var code = space.Versions.IsSuperseded(version) ? ResultCode.Superseded : space.CapacityFor(version, state);
+        code = code == ResultCode.Done ? Put(space, known, in spec, queueName, records) : code;
+        if (version.Number > 0 && code is ResultCode.Done or ResultCode.Duplicate)
+        {
+            space.Versions.Record(version, state.SteadyMs);
+            if (known is { IsPausedByDelete: true })
+            {
+                Change(known, new ChangeSchedules(space.Name, [], ScheduleChange.Resume));
+            }
+        }
+
+        return code;
     }
 
     private ResultCode Admit(ModelNamespace space, ModelSchedule? known, in ScheduleSpec spec)
@@ -202,7 +220,7 @@ internal sealed class ScheduleCommandRules(ModelState state)
 
     private void Check(ChangeSchedules change, Result result, Func<long, ScheduleView?> findSchedule)
     {
-        if (!state.Namespaces.ContainsKey(change.Namespace))
+        if (!state.Namespaces.TryGetValue(change.Namespace, out var space))
         {
             Expect.Code(result, ResultCode.NamespaceNotFound);
             return;
@@ -213,7 +231,9 @@ internal sealed class ScheduleCommandRules(ModelState state)
         {
             var name = Text(change.Names[i]);
             var known = state.Schedules.GetValueOrDefault((change.Namespace, name));
-            var outcome = known is null ? ResultCode.ScheduleNotFound
+            var version = ModelVersion.OfSchedule(name, change.Versions.ElementAtOrDefault(i), change.VersionOwner);
+            var outcome = space.Versions.IsSuperseded(version) ? ResultCode.Superseded
+                : known is null ? version.Number == 0 ? ResultCode.ScheduleNotFound : space.CapacityFor(version, state)
                 : result.Items[i].Code == ResultCode.Partial ? DeleteInPart(known, change.Change, findSchedule)
                 : Change(known, change);
             if (result.Items[i].Code != outcome)
@@ -221,6 +241,8 @@ internal sealed class ScheduleCommandRules(ModelState state)
                 throw new ModelMismatchException(
                     $"{change.Change} of {known}: {result.Items[i]} instead of {outcome}.");
             }
+
+            space.Versions.Record(outcome == ResultCode.Done ? version : default, state.SteadyMs);
         }
     }
 
@@ -239,7 +261,7 @@ internal sealed class ScheduleCommandRules(ModelState state)
                     ScheduleTransitions.DropWaiting(schedule, state.ClockMs, ScheduleOutcome.SkippedPaused);
                 }
 
-                schedule.IsPaused = false;
+                schedule.IsPaused = schedule.IsPausedByDelete = false;
                 schedule.Note = "";
                 schedule.Failures = 0;
                 state.WriteDown(schedule, ended: 0);
@@ -282,6 +304,7 @@ internal sealed class ScheduleCommandRules(ModelState state)
             throw new ModelMismatchException($"{change} of {schedule} cannot end in part.");
         }
 
+        schedule.IsPausedByDelete |= !schedule.IsPaused;
         ScheduleTransitions.Pause(schedule, state.ClockMs);
         var view = findSchedule(schedule.Seq);
         schedule.Waiting.RemoveRange(0, schedule.Waiting.Count - (view?.Waiting ?? 0));

@@ -66,13 +66,10 @@ internal sealed class SubmitRules(ModelState state)
             return;
         }
 
-        // An ID is reserved while its job, or that job's batch, is retained.
         var id = Encoding.UTF8.GetString(spec.Id.Span);
-        if (space.RunsById.TryGetValue(id, out var old) && (state.Exists(old) || old.Batch is not null))
+        if (RepetitionOf(space, spec, id, batch) is var (repetition, old))
         {
-            var isSame = old.Spec.ContentHash == spec.ContentHash
-                && (spec.Batch.IsEmpty || batch is null || old.Batch == batch);
-            Expect.Answer(result, isSame ? ResultCode.Duplicate : ResultCode.JobIdReused, old, about);
+            Expect.Answer(result, repetition, old, about);
             return;
         }
 
@@ -101,9 +98,9 @@ internal sealed class SubmitRules(ModelState state)
         }
 
         var last = state.Keys.HolderOf(space.Name, spec.Spec.Unique);
-        if (last is not null && RejectionOf(spec.Spec.Unique!.OnConflict, last) is { } rejection)
+        if (last is not null && RejectionOf(spec.Spec.Unique!, last) is { } rejection)
         {
-            Expect.Answer(result, rejection, last, about);
+            Expect.Answer(result, rejection, rejection == ResultCode.NotYourKey ? null : last, about);
             return;
         }
 
@@ -121,16 +118,35 @@ internal sealed class SubmitRules(ModelState state)
 
         var run = Accept(space, queue, spec, id, dueMs, schedule, last, batch);
         records.Submitted(run);
+        space.Versions.Record(VersionOf(spec), state.SteadyMs);
         Expect.Answer(result, ResultCode.Done, run, about);
         Expect.Number(result.DueMs, dueMs, $"The due time of {about}");
     }
+
+    // Returns the result for a job whose ID or version was used before; null for any other job. An ID is reserved while
+    // its job, or that job's batch, is retained.
+    private (ResultCode Code, ModelRun? Old)? RepetitionOf(
+        ModelNamespace space, NewJob spec, string id, ModelBatch? batch)
+    {
+        var old = space.RunsById.GetValueOrDefault(id);
+        old = old is not null && (state.Exists(old) || old.Batch is not null) ? old : null;
+        var isSame = old?.Spec.ContentHash == spec.ContentHash
+            && (spec.Batch.IsEmpty || batch is null || old!.Batch == batch);
+        return isSame ? (ResultCode.Duplicate, old)
+            : space.Versions.IsSuperseded(VersionOf(spec)) ? (ResultCode.Superseded, null)
+            : old is not null ? (ResultCode.JobIdReused, old)
+            : null;
+    }
+
+    private static ModelVersion VersionOf(NewJob spec) =>
+        spec.Spec.Unique is { } rule ? ModelVersion.OfKey(rule.Key, rule.Version, rule.Owner) : default;
 
     // Returns the expected quota result for a job. If a submit rate limit is set, the model trusts the engine's rate
     // limit errors, because the engine rounds rates down and may reject a job exactly at the limit.
     private ResultCode RejectionOf(ModelNamespace space, NewJob spec, ItemResult result) =>
         result.Code == ResultCode.SubmitQuota && space.Submits.Rule.IsSet
             ? ResultCode.SubmitQuota
-            : space.CapacityFor(spec, state);
+            : space.CapacityFor(spec, state, VersionOf(spec));
 
     // Finds the schedule that a manually triggered run belongs to. Such a run counts toward that schedule's concurrency
     // limit.
@@ -162,8 +178,11 @@ internal sealed class SubmitRules(ModelState state)
     }
 
     // Returns the rejection code for a unique key conflict; null if the new job is accepted.
-    private static ResultCode? RejectionOf(UniqueConflict conflict, ModelRun last) => conflict switch
+    private static ResultCode? RejectionOf(UniqueRule rule, ModelRun last) => rule.OnConflict switch
     {
+        UniqueConflict.Reject when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.UniqueConflict,
+        UniqueConflict.ReturnExisting when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.ReturnedExisting,
+        _ when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.NotYourKey,
         _ when last.State == RunState.Leased && last.Spec.Spec.Unique!.Scope == UniqueScope.WhilePending => null,
         UniqueConflict.ReturnExisting => ResultCode.ReturnedExisting,
         UniqueConflict.Latest => null,

@@ -14,6 +14,14 @@ internal sealed class ModelKeys
     public ModelRun? HolderOf(string space, UniqueRule? unique) =>
         TakersOf(space, unique) is [.., { IsLive: true } last] ? last : null;
 
+    /// <summary>The holder of a key and the unfinished jobs that the key would revert to, newest first.</summary>
+    public ModelRun[] JobsOf(string space, ReadOnlyMemory<byte> key) =>
+        [.. Enumerable.Reverse(TakersOf(space, new UniqueRule(key, 0, 0))).TakeWhile(static run => run.IsLive)];
+
+    /// <summary>Whether a caller may replace or cancel the holder of a key.</summary>
+    public static bool MayDisplace(long owner, ModelRun holder) =>
+        owner == 0 || owner == holder.Spec.Spec.Unique!.Owner;
+
     /// <summary>The next unfinished or succeeded job that acquired the same key; null if there is none.</summary>
     public ModelRun? NewerThan(ModelRun run)
     {

@@ -14,6 +14,7 @@ internal sealed class ModelNamespace(string name)
     public Dictionary<string, ModelQueue> Queues { get; } = [];
     public Dictionary<string, ModelRun> RunsById { get; } = [];
     public ModelWork Work { get; } = new();
+    public ModelVersions Versions { get; } = new();
 
     public NamespaceLimits Limits { get; private set; } =
         new(Queues: 10_000, Schedules: 100_000, Jobs: 1_000_000_000, PayloadBytes: 1L << 46, SubmitsPerSecond: 0);
@@ -63,13 +64,19 @@ internal sealed class ModelNamespace(string name)
     }
 
     /// <summary>Returns the error code of the quota that this job would exceed, or Done if the job fits.</summary>
-    public ResultCode CapacityFor(NewJob job, ModelState state) => CapacityFor(1, BytesOf(job), state);
+    public ResultCode CapacityFor(NewJob job, ModelState state, ModelVersion version = default) =>
+        CapacityFor(1, BytesOf(job) + Versions.BytesFor(version), state);
+
+    /// <summary>Checks whether a version fits in the byte quota. A retained version can always be raised.</summary>
+    public ResultCode CapacityFor(ModelVersion version, ModelState state) =>
+        Versions.BytesFor(version) is > 0 and var bytes ? CapacityFor(jobs: null, bytes, state) : ResultCode.Done;
 
     /// <summary>
     /// Checks whether this many jobs and payload bytes fit in the quotas. A batch's follow-up jobs count as soon as the
-    /// batch is opened, except for batches opened by a schedule run.
+    /// batch is opened, except for batches opened by a schedule run. If the number of jobs is null, only the bytes are
+    /// checked.
     /// </summary>
-    public ResultCode CapacityFor(int jobs, long bytes, ModelState state)
+    public ResultCode CapacityFor(int? jobs, long bytes, ModelState state)
     {
         if (Limits is { Jobs: 1_000_000_000, PayloadBytes: 1L << 46 })
         {
@@ -84,7 +91,7 @@ internal sealed class ModelNamespace(string name)
                 .SelectMany(batch => state.FollowUpsOf(batch).Select(batch.BytesOf)),
         ];
         return sizes.Length + jobs > Limits.Jobs ? ResultCode.JobQuota
-            : sizes.Sum() + bytes > Limits.PayloadBytes ? ResultCode.PayloadQuota
+            : sizes.Sum() + Versions.Bytes + bytes > Limits.PayloadBytes ? ResultCode.PayloadQuota
             : ResultCode.Done;
     }
 

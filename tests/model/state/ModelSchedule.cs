@@ -24,6 +24,10 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public long KnownMs { get; set; }
     public long PausedUntilMs { get; set; } = long.MinValue;
     public bool IsPaused { get; set; }
+
+    /// <summary>True if an unfinished delete paused the schedule.</summary>
+    public bool IsPausedByDelete { get; set; }
+
     public string Note { get; set; } = "";
     public bool IsExhausted { get; set; }
 

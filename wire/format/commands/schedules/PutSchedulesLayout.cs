@@ -5,13 +5,14 @@ namespace Sched.Wire.Format;
 
 /// <summary>
 /// Binary layout: <c>namespace | call varint | queues | n x (flags 1 | name | revision varint | job | policy |
-/// definition | backfill after ms varint?)</c>, with one group per schedule.
+/// definition | backfill after ms varint? | (version varint | owner 8)?)</c>, with one group per schedule.
 /// </summary>
 internal static class PutSchedulesLayout
 {
     private const int IsPaused = 1;
     private const int IsBackfill = 1 << 1;
-    private const int FlagsInUse = IsPaused | IsBackfill;
+    private const int HasVersion = 1 << 2;
+    private const int FlagsInUse = IsPaused | IsBackfill | HasVersion;
 
     /// <summary>
     /// The minimum schedule size: flags, an empty name, revision, job, policy and an empty definition.
@@ -26,7 +27,8 @@ internal static class PutSchedulesLayout
         output.WriteVarint((uint)command.Schedules.Length);
         foreach (ref readonly var schedule in command.Schedules.AsSpan())
         {
-            var flags = (schedule.IsPaused ? IsPaused : 0) | (schedule.BackfillAfterMs is null ? 0 : IsBackfill);
+            var flags = (schedule.IsPaused ? IsPaused : 0) | (schedule.BackfillAfterMs is null ? 0 : IsBackfill)
+                | (schedule.Version == 0 ? 0 : HasVersion);
             output.WriteByte((byte)flags);
             output.WriteBytes(schedule.Name.Span);
             output.WriteVarint64(schedule.Revision);
@@ -34,6 +36,11 @@ internal static class PutSchedulesLayout
             SchedulePolicyLayout.Write(output, schedule.Rules);
             output.WriteBytes(schedule.Definition.Span);
             if (schedule.BackfillAfterMs is { } afterMs) { output.WriteVarint64(afterMs); }
+            if (schedule.Version != 0)
+            {
+                output.WriteVarint64(schedule.Version);
+                output.WriteInt64(schedule.VersionOwner);
+            }
         }
     }
 
@@ -69,6 +76,8 @@ internal static class PutSchedulesLayout
             Rules = SchedulePolicyLayout.Read(ref input),
             Definition = input.ReadBytes("definition"),
             BackfillAfterMs = (flags & IsBackfill) != 0 ? input.ReadVarint64("backfill") : null,
+            Version = (flags & HasVersion) != 0 ? input.ReadVarint64("version") : 0,
+            VersionOwner = (flags & HasVersion) != 0 ? input.ReadInt64("version owner") : 0,
         };
     }
 }
