@@ -22,7 +22,10 @@ internal sealed partial class JobEndpoint
             var (dueMs, isDelay) = DueOf(request, epoch);
             return await ChangeAsync(
                 request.Namespace, request.Ids, context,
-                (space, jobs) => new RescheduleJobs(space, jobs, dueMs, isDelay, request.AllowDuplicateRun));
+                (space, jobs) => new RescheduleJobs(space, jobs, dueMs, isDelay, request.AllowDuplicateRun)
+                {
+                    IsByOwner = Caller.Of(context).IsOwnOnly,
+                });
         });
 
     public override Task<ChangeJobsResponse> MoveJobs(MoveJobsRequest request, ServerCallContext context) =>

@@ -124,9 +124,9 @@ internal sealed partial class JobEndpoint
             new SubmitBlock(space, requests.Queues[common.Queue], jobs), space, jobs.Count, caller.Text);
         var (answers, faults) = (applied.Result.Items, node.ErrorsOf(space));
 
-        // Return one result for the whole block only if all jobs were created and kept their relative due times. These
-        // can shift if the block was split across log entries.
-        if (answers.Index().All(each => each.Item.Code == ResultCode.Done
+        // Return one result for the whole block only if all jobs were created in the same state and kept their relative
+        // due times. These can shift if the block was split across log entries.
+        if (answers.Index().All(each => each.Item.Code == ResultCode.Done && each.Item.State == answers[0].State
             && each.Item.DueMs == answers[0].DueMs + jobs.LaterAt(each.Index)))
         {
             var first = ResultOf(block.Common, applied, 0, NoJobs, epoch, faults, out _);
@@ -205,6 +205,7 @@ internal sealed partial class JobEndpoint
             ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
                 ApiErrors.Of(result.Code, job.Batch),
             ResultCode.JobIdReused when job.Batch.Length > 0 => BatchJobIdReused(id),
+            ResultCode.NotYourKey => AuthErrors.NotYourKey(job.Unique.Key),
             _ => faults.Of(result.Code, id, RequestDefaults.Queue(job.Queue)),
         };
         if (error is not null)
@@ -212,11 +213,17 @@ internal sealed partial class JobEndpoint
             return null;
         }
 
+        if (result.Code == ResultCode.Superseded)
+        {
+            return new SubmitJobResponse { Id = id, Superseded = true, RetrySafe = true, Revision = applied.Index };
+        }
+
         return new SubmitJobResponse
         {
             Id = id.Length > 0 ? id : JobIds.FromSeq(result.Seq).ToString(),
             Duplicate = result.Code == ResultCode.Duplicate,
             Existing = result.Code == ResultCode.ReturnedExisting,
+            State = (JobState)result.State,
             RetrySafe = job.Id.Length > 0,
             DueAt = Times.FromUnixMs(epochUnixMs + (known.Seq > 0 ? known.DueMs : result.DueMs)),
             Revision = applied.Index,

@@ -166,6 +166,27 @@ internal sealed class JobLookup(Replica node)
     }
 
     /// <summary>
+    /// Returns an error if a cancel by key must be rejected; otherwise null. While the cluster rejects new work, that
+    /// is a cancel that would only add a version.
+    /// </summary>
+    public async Task<ApiError?> RejectionOfAsync(CancelByKey cancel, CancellationToken token)
+    {
+        await node.Runtime.BarrierAsync(token);
+        var (number, hashKey) = FindNamespace(cancel.Namespace);
+        try
+        {
+            var holder = await VerifyNameAsync(JobIds.UniqueKeyOf(hashKey, number, cancel.Key.Span));
+            var isAllowed = cancel.Version == 0 || node.Host.Read(engine => engine.Runs.IsLive(holder)
+                || engine.Namespaces.HasKeyVersion(cancel.Namespace, cancel.Key.Span, cancel.Owner));
+            return isAllowed ? null : node.Rejection;
+        }
+        catch (CorruptRecordException error)
+        {
+            return ApiErrors.RecordCorrupt(error.Message);
+        }
+    }
+
+    /// <summary>
     /// Returns an error if the batch cannot be opened now; otherwise null. Opening an existing batch is always allowed.
     /// </summary>
     public async Task<ApiError?> RejectionOfBatchAsync(string space, string name, CancellationToken token)
@@ -246,13 +267,17 @@ internal sealed class JobLookup(Replica node)
     private Task VerifyUniqueKeyAsync(uint space, HashKey hashKey, UniqueRule? unique) =>
         unique is { } rule ? VerifyNameAsync(JobIds.UniqueKeyOf(hashKey, space, rule.Key.Span)) : Task.CompletedTask;
 
-    private async Task VerifyNameAsync(NameKey key)
+    // Returns the sequence number of the job that the name refers to; 0 for none.
+    private async Task<long> VerifyNameAsync(NameKey key)
     {
-        if (await node.Readers.ReadNameAsync(key) is { Seq: > 0 } name)
+        var seq = (await node.Readers.ReadNameAsync(key)).Seq;
+        if (seq > 0)
         {
-            await ReadAsync(name.Seq);
-            await node.Readers.ReadOutcomeAsync(name.Seq);
+            await ReadAsync(seq);
+            await node.Readers.ReadOutcomeAsync(seq);
         }
+
+        return seq;
     }
 
     private async Task<bool> IsTakenAsync(uint space, HashKey hashKey, NewJob job)
@@ -275,10 +300,10 @@ internal sealed class JobLookup(Replica node)
     private (uint Number, HashKey HashKey) FindNamespace(string space) =>
         node.Host.Read(engine => (RequestDefaults.NumberOf(engine, space), engine.HashKey));
 
-    private async Task<string> NameAsync(long seq) =>
-        await node.Readers.ReadJobsAsync([seq]) is [{ Seq: > 0 } job]
-            ? $"job '{JobMapper.IdOf(job)}'"
-            : "another job";
+    private async Task<string> IdAsync(long seq) =>
+        await node.Readers.ReadJobsAsync([seq]) is [{ Seq: > 0 } job] ? JobMapper.IdOf(job) : "";
+
+    private static string NameOf(string id) => id.Length == 0 ? "another job" : $"job '{id}'";
 
     private Task<JobRecord> ReadAsync(long seq) => node.Readers.ReadJobAsync(seq);
 
@@ -350,7 +375,8 @@ internal sealed class JobLookup(Replica node)
         message.FollowedBy = _origin.FollowUpOf(in job, in outcome);
         if (outcome.ReplacedBy > 0)
         {
-            message.Error = $"Replaced by {await NameAsync(outcome.ReplacedBy)}, which has the same unique key.";
+            message.ReplacedBy = await IdAsync(outcome.ReplacedBy);
+            message.Error = $"Replaced by {NameOf(message.ReplacedBy)}, which has the same unique key.";
         }
 
         if (!outcome.IsDeleted)
@@ -378,7 +404,7 @@ internal sealed class JobLookup(Replica node)
         (message.Worker, message.WorkerVersion) = await FindWorkerAsync(
             node, run.State == RunState.Leased ? run.Session : 0);
         message.WaitReason = run.WaitReason > 0
-            ? $"It is waiting for {await NameAsync(run.WaitReason)}, which has the same unique key, to finish."
+            ? $"It is waiting for {NameOf(await IdAsync(run.WaitReason))}, which has the same unique key, to finish."
             : _reason.Of(message, job.Seq, in run, rules, messages.EpochUnixMs);
         message.Progress = JobMapper.Of(node.Runtime.ProgressOf(run.Session, run.Token), messages.EpochUnixMs);
         return message;

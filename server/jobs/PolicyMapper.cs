@@ -91,7 +91,7 @@ internal static class PolicyMapper
         return retry;
     }
 
-    public static UniqueRule? UniqueOf(UniqueKey? unique) => unique is null ? null : new UniqueRule(
+    public static UniqueRule UniqueOf(UniqueKey unique, long owner) => new(
         Encoding.UTF8.GetBytes(unique.Key),
         unique.Scope == V1.UniqueScope.WhilePending ? Engine.UniqueScope.WhilePending : Engine.UniqueScope.WhileActive,
         unique.OnConflict switch
@@ -100,7 +100,11 @@ internal static class PolicyMapper
             V1.UniqueConflict.Replace => Engine.UniqueConflict.Replace,
             V1.UniqueConflict.Latest => Engine.UniqueConflict.Latest,
             _ => Engine.UniqueConflict.Reject,
-        });
+        })
+    {
+        Version = unique.Version,
+        Owner = owner,
+    };
 
     public static UniqueKey? ToMessage(UniqueRule? unique) => unique is not { } rule ? null : new UniqueKey
     {
@@ -109,6 +113,7 @@ internal static class PolicyMapper
             ? V1.UniqueScope.WhilePending
             : V1.UniqueScope.WhileActive,
         OnConflict = (V1.UniqueConflict)rule.OnConflict,
+        Version = rule.Version,
     };
 
     public static QueueLimits LimitsOf(V1.QueueLimits? limits) => limits is null

@@ -76,6 +76,10 @@ internal static class PolicyValidator
     public static ApiError? Aging(string field, Duration? aging) =>
         Span(field, aging, SecondMs, Limits.AgingMsMax, "1 s to 7 days");
 
+    public static ApiError? Version(string field, long version) => version >= 0
+        ? null
+        : ApiErrors.InvalidField(field, $"it is {version}, but must be at least 1, or 0 for no version.");
+
     public static ApiError? Known<T>(string field, T value)
         where T : struct, Enum =>
         Enum.IsDefined(value) ? null : ApiErrors.InvalidField(field, "the value is not recognized.");
@@ -147,7 +151,11 @@ internal static class PolicyValidator
 
         return FieldValidator.Name($"{field}.key", unique.Key)
             | Known($"{field}.scope", unique.Scope)
-            | Known($"{field}.on_conflict", unique.OnConflict);
+            | Known($"{field}.on_conflict", unique.OnConflict)
+            | Version($"{field}.version", unique.Version)
+            | (unique is { Version: > 0, OnConflict: not V1.UniqueConflict.Latest }
+                ? ApiErrors.InvalidField($"{field}.version", "it requires on_conflict = LATEST.")
+                : null);
     }
 
     private static ApiError? InFlight(string field, int inFlight) => inFlight is < 0 or > InFlightMax

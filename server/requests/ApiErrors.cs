@@ -364,7 +364,7 @@ internal static class ApiErrors
     /// <param name="what">The ID or name that the request refers to.</param>
     public static ApiError? Of(ResultCode code, string what) => code switch
     {
-        ResultCode.Done or ResultCode.Duplicate or ResultCode.ReturnedExisting => null,
+        ResultCode.Done or ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.Superseded => null,
         ResultCode.JobIdReused => new(StatusCode.AlreadyExists, ErrorReason.JobIdReused,
             $"ID '{what}' belongs to a job with different content. Use a new ID or the same content.", ("id", what)),
         ResultCode.JobNotFound => new(StatusCode.NotFound, ErrorReason.JobNotFound,
@@ -407,6 +407,7 @@ internal static class ApiErrors
         ResultCode.TooManyTokens => AuthErrors.TooManyTokens(what),
         ResultCode.TokenNotFound => AuthErrors.TokenNotFound(what),
         ResultCode.NotYourSet => AuthErrors.NotYourSet(what),
+        ResultCode.NotYourKey => AuthErrors.NotYourKey(what),
         ResultCode.LimitOverridden => AuthErrors.LimitOverridden(what),
         ResultCode.AlertNotFound => new(StatusCode.NotFound, ErrorReason.AlertNotFound,
             $"Alert {what} is not firing. List alerts with: schedctl status", ("alert", what)),

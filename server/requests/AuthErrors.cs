@@ -63,6 +63,11 @@ internal static class AuthErrors
         $"The schedules of '{set}' belong to an application with a different token. Give this application its own "
         + "name with Sched:Name.");
 
+    public static ApiError NotYourKey(string key) => new(
+        StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
+        $"Unique key '{key}' is held by another caller's job. Use a different key, or a token with the operate role.",
+        ("key", key));
+
     public static ApiError LimitOverridden(string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"A limit of queue '{queue}' was set by an operator or another application, and was not changed.",

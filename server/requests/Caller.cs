@@ -52,6 +52,9 @@ internal sealed class Caller(Principal principal, string text)
     /// <summary>Whether the caller may modify other callers' jobs.</summary>
     public bool MayOperate(string space) => principal.May(Role.Operate, space);
 
+    /// <summary>The caller's <see cref="UniqueRule.Owner"/> in a namespace.</summary>
+    public long KeyOwnerIn(string space) => MayOperate(space) ? 0 : principal.Owner;
+
     /// <summary>Returns an error if the caller lacks permission to run the job; otherwise null.</summary>
     /// <param name="isCommand">Whether this is a command job; see <see cref="ShellJobDetector"/>.</param>
     /// <param name="space">The job's namespace.</param>

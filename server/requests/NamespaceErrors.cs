@@ -27,7 +27,7 @@ internal sealed class NamespaceErrors(string space, Func<NamespaceLimits> readLi
         ResultCode.ScheduleQuota => Quota("schedules", "schedules", MayHave.Schedules),
         ResultCode.JobQuota => Quota("jobs", "jobs (unfinished, or batch follow-ups)", MayHave.Jobs),
         ResultCode.PayloadQuota => Quota(
-            "bytes", "bytes of unfinished jobs and batch follow-ups", MayHave.PayloadBytes),
+            "bytes", "bytes of unfinished jobs, batch follow-ups and key versions", MayHave.PayloadBytes),
         ResultCode.SubmitQuota => Quota("submits", "submitted jobs per second", MayHave.SubmitsPerSecond),
         _ => ApiErrors.Of(code, what),
     };

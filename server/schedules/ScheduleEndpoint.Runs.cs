@@ -52,6 +52,7 @@ internal sealed partial class ScheduleEndpoint
         {
             Id = id,
             Duplicate = isDuplicate,
+            State = (JobState)result.State,
             RetrySafe = true,
             DueAt = Times.ToTimestamp(epoch, dueMs),
             Revision = applied.Index,

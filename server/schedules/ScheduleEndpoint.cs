@@ -145,10 +145,12 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var created = 0;
             foreach (var (i, spec) in specs.OrderBy(static each => each.Key))
             {
-                // An unchanged existing schedule is accepted even while the cluster rejects new work.
+                // An unchanged existing schedule is accepted even while the cluster rejects new work, unless its
+                // version must be recorded.
                 var foreseen = Foresee(space, NameOf(i), requests.Queues[spec.Job.Queue], spec, created);
                 created += foreseen.Changed is { Created: true } ? 1 : 0;
-                results[i] = rejection is null || foreseen.Changed is not { Unchanged: false }
+                var needsWrite = foreseen.Changed is { Superseded: false } put && (!put.Unchanged || spec.Version > 0);
+                results[i] = rejection is null || !needsWrite
                     ? foreseen
                     : new ScheduleResult { Error = rejection.ToItem() };
             }
@@ -288,6 +290,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         {
             Schedule = there.Spec,
             Etag = put.Etag.Length == 0 ? there.Etag : put.Etag,
+            Version = put.Version,
         }, null);
     }
 
@@ -308,7 +311,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 Name = name,
                 Etag = known is null ? "" : ScheduleRequests.EtagOf(known.Revision),
                 Unchanged = code == ResultCode.Duplicate,
-                Created = known is null,
+                Superseded = code == ResultCode.Superseded,
+                Created = known is null && code != ResultCode.Superseded,
             },
         };
     }
@@ -318,7 +322,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     {
         var space = RequestDefaults.Namespace(request.Namespace);
         RequestDefaults.CheckBlock("names", request.Names.Count);
-        ThrowIf(FieldValidator.Note("note", request.Note));
+        ThrowIf(FieldValidator.Note("note", request.Note) | VersionsError(request, change));
+        var owner = Caller.Of(context).KeyOwnerIn(space);
         var results = new ScheduleResult[request.Names.Count];
         var sound = new List<int>();
         var runs = change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp;
@@ -326,7 +331,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         for (var i = 0; i < results.Length; i++)
         {
             if ((FieldValidator.Name($"names[{i}]", request.Names[i])
-                ?? await _guard.ValidateAsync(Caller.Of(context), space, request.Names[i], runs)) is { } error)
+                ?? await _guard.ValidateAsync(Caller.Of(context), space, request.Names[i], runs)
+                ?? RejectionOfDelete(space, request.Names[i], request.Versions.ElementAtOrDefault(i), owner))
+                is { } error)
             {
                 results[i] = new ScheduleResult { Error = error.ToItem() };
             }
@@ -341,9 +348,26 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         {
             Call = Caller.Of(context).Call,
             Note = change == ScheduleChange.Pause ? request.Note : "",
+            Versions = request.Versions.Count == 0 ? [] : [.. positions.Select(i => request.Versions[i])],
+            VersionOwner = owner,
         });
         return new ChangeSchedulesResponse { Results = { results } };
     }
+
+    private static ApiError? VersionsError(ChangeSchedulesRequest request, ScheduleChange change) =>
+        request.Versions.Count == 0 ? null
+        : change is not (ScheduleChange.Delete or ScheduleChange.DeleteAndCancel)
+            ? InvalidField("versions", "only a delete can have versions. Omit them.")
+        : request.Versions.Count != request.Names.Count
+            ? InvalidField("versions", $"it has {request.Versions.Count} values for {request.Names.Count} names.")
+        : PolicyValidator.Version("versions", request.Versions.Min());
+
+    // While the cluster rejects new work, it also rejects a delete that would only add a version.
+    private ApiError? RejectionOfDelete(string space, string name, long version, long owner) =>
+        version == 0 || _lookup.Look(space, name) is not null
+        || node.Host.Read(engine => engine.Namespaces.HasScheduleVersion(space, Encoding.UTF8.GetBytes(name), owner))
+            ? null
+            : node.Rejection;
 
     /// <summary>
     /// Proposes schedule changes. Retries schedules that are still processing due occurrences or have too many affected
@@ -438,6 +462,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 Name = name,
                 Etag = revision == 0 ? "" : ScheduleRequests.EtagOf(revision),
                 Unchanged = result.Code == ResultCode.Duplicate,
+                Superseded = result.Code == ResultCode.Superseded,
                 Created = isPut && result.Code == ResultCode.Done
                     && node.Host.Read(engine => engine.Schedules.Find(revision)?.Revision == revision),
                 Change = result.Code == ResultCode.Done && result.Seq != 0 ? ScheduleRequests.EtagOf(result.Seq) : "",

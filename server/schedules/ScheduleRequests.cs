@@ -67,6 +67,7 @@ internal sealed class ScheduleRequests(
             return ApiErrors.InvalidField($"{field}.schedule", "it is missing.");
         }
 
+        var versionError = PolicyValidator.Version($"{field}.version", put.Version);
         field = $"{field}.schedule";
         if (!TryReadEtag(put.Etag, out var revision))
         {
@@ -75,6 +76,7 @@ internal sealed class ScheduleRequests(
         }
 
         var error = NameError($"{field}.name", schedule.Name)
+            | versionError
             | FieldValidator.Map($"{field}.labels", schedule.Labels)
             | FieldValidator.Note($"{field}.runbook", schedule.Runbook)
             | RulesError($"{field}.policy", schedule.Policy)
@@ -86,6 +88,8 @@ internal sealed class ScheduleRequests(
             {
                 Name = Encoding.UTF8.GetBytes(schedule.Name),
                 Revision = revision,
+                Version = put.Version,
+                VersionOwner = caller.KeyOwnerIn(space),
                 Rules = RulesOf(schedule.Policy),
                 Definition = DefinitionOf(schedule, ScheduleTimesReader.OwnerOf(space, schedule.Name)),
                 IsPaused = schedule.Paused,

@@ -23,6 +23,7 @@ internal static class TraceHeaders
     public static IEnumerable<JobSpec> JobsOf(object request) => request switch
     {
         SubmitJobRequest { Job: { } job } => [job],
+        SetJobRequest { Job: { } job } => [job],
         SubmitJobsRequest { Block.Common: { } common } => [common],
         SubmitJobsRequest many => many.Jobs,
         _ => [],

@@ -13,7 +13,7 @@ internal sealed class SubmissionCounter : Interceptor
     {
         var jobs = request switch
         {
-            SubmitJobRequest => 1,
+            SubmitJobRequest or SetJobRequest => 1,
             SubmitJobsRequest many => many.Block?.Lengths.Count ?? many.Jobs.Count,
             _ => 0,
         };
@@ -44,5 +44,6 @@ internal sealed class SubmissionCounter : Interceptor
         }
     }
 
-    private static bool IsDuplicate(SubmitJobResponse? job) => job is { Duplicate: true } or { Existing: true };
+    private static bool IsDuplicate(SubmitJobResponse? job) =>
+        job is { Duplicate: true } or { Existing: true } or { Superseded: true };
 }
