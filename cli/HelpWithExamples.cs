@@ -71,9 +71,13 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedctl job list --error 5f0c2a7e                           # the jobs with this error
               schedctl job requeue --error 5f0c2a7e --spread-over 10m      # run them again
             """,
+        ["job set"] = """
+              schedctl job set reminder-42 --type remind --due +3d
+            """,
         ["job cancel"] = """
               schedctl job cancel report-2031-07
               schedctl job cancel a b c --force
+              schedctl job cancel --unique reminder-42
               schedctl job cancel --queue mail --type newsletter --dry-run
             """,
         ["job requeue"] = """

@@ -8,6 +8,7 @@ internal static class JobCommands
         new("job", "Submits, inspects and manages jobs.")
     {
         SubmitCommand.New(globals, environment),
+        SubmitCommand.NewSet(globals, environment),
         GetCommand.New(globals, environment),
         LogCommand.New(globals, environment),
         ListCommand.New(globals, environment),

@@ -58,6 +58,7 @@ internal static class JobOutput
         ("submitted", TimeText.Show(job.SubmittedAt)),
         ("submitted by", job.SubmittedBy),
         ("followed by", job.FollowedBy),
+        ("replaced by", job.ReplacedBy),
         ("schedule", job.Schedule),
         ("scheduled for", TimeText.Show(job.ScheduledFireTime)),
         ("first due", job.FirstDueAt == job.DueAt ? "" : TimeText.Show(job.FirstDueAt)),

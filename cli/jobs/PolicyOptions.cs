@@ -63,10 +63,9 @@ internal sealed class PolicyOptions
         ("latest", UniqueConflict.Latest));
 
     public IEnumerable<Option> All =>
-    [
-        _delivery, _runTimeout, _startDeadline, .. _retry.All, _onSuccess, _onDead, _unique, _uniqueScope,
-        _uniqueConflict,
-    ];
+        [_delivery, _runTimeout, _startDeadline, .. _retry.All, _onSuccess, _onDead, .. OfUniqueKey];
+
+    public IEnumerable<Option> OfUniqueKey => [_unique, _uniqueScope, _uniqueConflict];
 
     public JobRequest AddTo(JobRequest job, ParseResult parsed) => job with
     {

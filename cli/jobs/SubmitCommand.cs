@@ -5,7 +5,7 @@ using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
 
 namespace Sched.Cli.Jobs;
 
-/// <summary><c>job submit</c>: one job from options, or many from a file or a pipe.</summary>
+/// <summary><c>job submit</c> and <c>job set</c>: one job from options, or many from a file or a pipe.</summary>
 internal sealed class SubmitCommand
 {
     private readonly Option<string?> _from = new("--from", "-f")
@@ -97,6 +97,27 @@ internal sealed class SubmitCommand
             return parsed.GetValue(options._from) is { } from
                 ? await options.SubmitManyAsync(context, from, stop)
                 : await SubmitOneAsync(context, options.Read(parsed, environment), stop);
+        });
+        return command;
+    }
+
+    public static Command NewSet(GlobalOptions globals, CliEnvironment environment)
+    {
+        var options = new SubmitCommand();
+        options._priority.Aliases.Add("-p");
+        var key = new Argument<string>("unique-key") { Description = "The unique key, such as reminder-42." };
+        var command = new Command(
+            "set", "Submits a job that replaces the waiting job of a unique key, or runs after its running job.")
+        {
+            key,
+        };
+        command.AddOptions(options.All().Except([options._from, options._again, .. options._policies.OfUniqueKey]));
+        command.SetAction(globals, environment, (context, parsed, stop) =>
+        {
+            var unique = new UniqueKey { Key = parsed.GetValue(key)!, OnConflict = UniqueConflict.Latest };
+            return parsed.GetValue(options._type) is null
+                ? throw new UsageException("--type is missing. Specify the job's type.")
+                : SubmitOneAsync(context, options.Read(parsed, environment) with { Unique = unique }, stop);
         });
         return command;
     }
@@ -199,6 +220,8 @@ internal sealed class SubmitCommand
         Id = job.Id,
         Duplicate = job.IsDuplicate,
         Existing = job.IsExisting,
+        State = (V1.JobState)job.State,
+        Superseded = job.Superseded,
         DueAt = Timestamp.FromDateTimeOffset(job.Due),
         Revision = job.Revision,
     };

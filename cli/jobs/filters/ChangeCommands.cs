@@ -45,12 +45,17 @@ internal static class ChangeCommands
                 "Cancel running jobs immediately and ignore their results. Without this option the worker is asked to "
                 + "stop them, and they may still succeed.",
         };
+        var unique = new Option<string?>("--unique", "--unique-key")
+        {
+            Description = "Cancel the jobs of this unique key. Succeeds if it has none.",
+            HelpName = "KEY",
+        };
         var command = new Command(
             "cancel", "Cancels jobs. A filter matches unfinished jobs unless it specifies states.")
         {
-            force,
+            force, unique,
         };
-        return New(command, globals, environment, parsed => new JobChange
+        JobChange Read(ParseResult parsed) => new()
         {
             ById = async (client, ids, stop) =>
                 (await client.CancelManyAsync(ids, parsed.GetValue(force), stop)).Select(IdResult.Of),
@@ -58,7 +63,12 @@ internal static class ChangeCommands
             Sentence = static jobs => BulkText.Sentence(BulkOperationKind.Cancel, jobs, "", null),
             Narrow = static filter => Unless(filter, JobStates.Live),
             Changeable = [.. Changeable, JobState.Leased],
-        });
+        };
+        var byIdOrFilter = AddSelection(command, globals, environment, Read);
+        command.SetAction(globals, environment, (context, parsed, stop) => parsed.GetValue(unique) is null
+            ? byIdOrFilter(context, parsed, stop)
+            : CancelByKeyAsync(context, command, unique, stop));
+        return command;
     }
 
     public static Command NewDelete(GlobalOptions globals, CliEnvironment environment) => New(
@@ -130,7 +140,30 @@ internal static class ChangeCommands
         return command;
     }
 
+    private static Task<int> CancelByKeyAsync(
+        CommandContext context, Command command, Option<string?> unique, CancellationToken stop)
+    {
+        var parsed = context.Parsed;
+        var other = command.Arguments.Any(ids => parsed.GetResult(ids) is { Tokens.Count: > 0 })
+            ? "job IDs"
+            : command.Options.FirstOrDefault(
+                option => option != unique && option.Name != "--yes" && parsed.GetResult(option) is { Implicit: false })
+                ?.Name;
+        return other is not null
+            ? throw new UsageException($"--unique cannot be combined with {other}. Remove one.")
+            : ChangeById.RunAsync(context, async client =>
+                (await client.CancelByKeyAsync(parsed.GetValue(unique)!, stop)).Jobs.Select(IdResult.Of));
+    }
+
     private static Command New(
+        Command command, GlobalOptions globals, CliEnvironment environment, Func<ParseResult, JobChange> read)
+    {
+        command.SetAction(globals, environment, AddSelection(command, globals, environment, read));
+        return command;
+    }
+
+    // Adds the arguments and options that select jobs by ID or filter, and returns the action that changes those jobs.
+    private static Func<CommandContext, ParseResult, CancellationToken, Task<int>> AddSelection(
         Command command, GlobalOptions globals, CliEnvironment environment, Func<ParseResult, JobChange> read)
     {
         var filter = new JobFilterOptions(globals);
@@ -139,7 +172,7 @@ internal static class ChangeCommands
         command.Arguments.Add(ids);
         filter.AddTo(command);
         command.AddOptions(yes, dryRun);
-        command.SetAction(globals, environment, async (context, parsed, stop) =>
+        return async (context, parsed, stop) =>
         {
             var (named, change) = (parsed.GetValue(ids) ?? [], read(parsed));
             if (named.Length > 0 == filter.IsGiven(parsed))
@@ -161,8 +194,7 @@ internal static class ChangeCommands
             return parsed.GetValue(dryRun)
                 ? await bulk.TryAsync(stop)
                 : await bulk.RunAsync(yes, stop);
-        });
-        return command;
+        };
     }
 
     private static JobFilter Unless(JobFilter filter, JobState[] states) =>
