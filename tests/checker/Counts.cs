@@ -73,6 +73,9 @@ internal sealed class Counts
     /// <summary>The number of submits whose unique key was already held by another job.</summary>
     public int UniqueConflicts { get; set; }
 
+    /// <summary>The number of sets and cancels by key whose version was not the highest.</summary>
+    public int Superseded { get; set; }
+
     /// <summary>The number of at-most-once jobs that started.</summary>
     public int SingleStarts { get; set; }
 
@@ -141,6 +144,7 @@ internal sealed class Counts
         ("parts_of_runs", static counts => counts.PartsOfRuns, 20),
         ("sleeps", static counts => counts.Sleeps, 20),
         ("unique_conflicts", static counts => counts.UniqueConflicts, 20),
+        ("superseded", static counts => counts.Superseded, 100),
         ("single_starts", static counts => counts.SingleStarts, 100),
         ("occurrences", static counts => counts.Occurrences, 500),
         ("late_occurrences", static counts => counts.LateOccurrences, 20),

@@ -16,6 +16,7 @@ internal sealed class HistoryChecker : IDisposable
     private readonly AgreementRules _agreement;
     private readonly SubmitRules _submits;
     private readonly LeaseRules _leases;
+    private readonly KeyRules _keys;
     private readonly MoveRules _moves;
     private readonly OccurrenceRules _occurrences;
     private readonly CallRules _calls;
@@ -31,6 +32,7 @@ internal sealed class HistoryChecker : IDisposable
         _agreement = new AgreementRules(Counts);
         _submits = new SubmitRules(jobs, Counts);
         _leases = new LeaseRules(jobs, Counts);
+        _keys = new KeyRules(jobs, Counts);
         _moves = new MoveRules(jobs);
         _occurrences = new OccurrenceRules(jobs, Counts);
         _calls = new CallRules(jobs, Counts);
@@ -152,6 +154,7 @@ internal sealed class HistoryChecker : IDisposable
         _occurrences.Advance(entry.LatestMs);
         foreach (var fact in entry.Facts)
         {
+            _keys.Check(fact);
             switch (fact)
             {
                 case JobSubmitted submitted:

@@ -35,6 +35,11 @@ internal sealed record JobSubmitted(
 
 internal sealed record JobCancelled(string Job, ResultCode Code, RunState State) : Fact;
 
+/// <summary>The log has a versioned set or cancel of a unique key.</summary>
+/// <param name="Seq">The run that a set created; 0 for a cancel.</param>
+/// <param name="SteadyMs">The cluster clock without its corrections.</param>
+internal sealed record KeyOperation(string Key, long Version, ResultCode Code, long Seq, long SteadyMs) : Fact;
+
 /// <summary>A job was requeued, moved or rescheduled.</summary>
 /// <param name="DueMs">The new due time; null if it did not change.</param>
 /// <param name="Queue">The new queue; null if it did not change.</param>

@@ -11,7 +11,7 @@ internal sealed class FactReader(Counts counts)
     // sessions.
     private readonly Dictionary<uint, string> _sessions = [];
 
-    public Fact[] Read(Command[] commands, Result[] results, Effects effects, long clockMs)
+    public Fact[] Read(Command[] commands, Result[] results, Effects effects, long clockMs, long steadyMs)
     {
         // Expired leases come first, because their runs may be granted again in the same entry.
         var facts = new List<Fact>(effects.Notices
@@ -20,6 +20,7 @@ internal sealed class FactReader(Counts counts)
         var granted = new Queue<LeaseBlock>(effects.Granted);
         for (var i = 0; i < commands.Length; i++)
         {
+            facts.AddRange(KeyFactsOf(commands[i], results[i], steadyMs));
             switch (commands[i])
             {
                 case SubmitJobs submit:
@@ -89,6 +90,21 @@ internal sealed class FactReader(Counts counts)
 
     private static string NameOf(string space, ReadOnlyMemory<byte> id) =>
         $"{space}/{Encoding.UTF8.GetString(id.Span)}";
+
+    // A cancel by key also counts as a cancel of the job "KEY@VERSION", so that its response can be found in the log.
+    private static IEnumerable<Fact> KeyFactsOf(Command command, Result result, long steadyMs) => command switch
+    {
+        CancelByKey { Version: > 0 } cancel when NameOf(cancel.Namespace, cancel.Key) is var key =>
+        [
+            new KeyOperation(key, cancel.Version, result.Code, Seq: 0, steadyMs),
+            new JobCancelled($"{key}@{cancel.Version}", result.Code, RunState.None),
+        ],
+        SubmitJobs submit => submit.Jobs.Zip(result.Items, static (job, item) => (job.Spec.Unique, Item: item))
+            .Where(static set => set.Unique is { Version: > 0 })
+            .Select(set => new KeyOperation(
+                NameOf(submit.Namespace, set.Unique!.Key), set.Unique.Version, set.Item.Code, set.Item.Seq, steadyMs)),
+        _ => [],
+    };
 
     private static void Add(List<Fact> facts, SubmitJobs submit, Result result, long clockMs)
     {

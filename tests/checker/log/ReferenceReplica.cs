@@ -57,7 +57,7 @@ internal sealed class ReferenceReplica : IDisposable
             .. _schedules.ReadRuns(_check.State, _engine.EpochUnixMs),
             .. rewindMs == 0 ? [] : _check.State.Runs.Values.Where(run => run.IsLive && run.Seq <= lastSeq).Select(
                 run => new RunDueAgain(run.Seq, DueOf(run))),
-            .. _facts.Read(entry.Commands, results, _effects, _engine.Clock.NowMs),
+            .. _facts.Read(entry.Commands, results, _effects, _engine.Clock.NowMs, _engine.Clock.SteadyMs),
             .. _schedules.Read(_check.State),
             .. rewindMs == 0 ? [] : _check.State.Schedules.Values.Select(
                 static schedule => new TimeRewound(schedule.Seq, [.. schedule.Passed])),

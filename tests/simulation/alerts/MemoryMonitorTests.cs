@@ -115,6 +115,22 @@ public sealed class MemoryMonitorTests : IDisposable
         Assert.Equal(Full, ReasonOf(() => Submit("new")));
     }
 
+    [Fact]
+    public void While_memory_is_full_only_a_cancel_that_would_just_add_a_version_is_rejected()
+    {
+        Call(_jobs.SetJob, new SetJobRequest { Key = "held", Job = Job("a") });
+        Cancel("known", 1);
+        Use(90, 90, 90);
+
+        Assert.Equal("a", Assert.Single(Cancel("held", 1).Jobs).Id);
+        Assert.False(Cancel("known", 2).Superseded);
+        Assert.Empty(Cancel("new", 0).Jobs);
+        Assert.Equal(Full, ReasonOf(() => Cancel("new", 1)));
+
+        CancelByKeyResponse Cancel(string key, long version) =>
+            Call(_jobs.CancelByKey, new CancelByKeyRequest { Key = key, Version = version });
+    }
+
     private static JobSpec Job(string id) => new() { Id = id, Type = "t", Queue = "q" };
 
     private static SubmitJobsRequest Block(string id) => new()

@@ -82,6 +82,7 @@ internal static class BlockSubmitCases
         ("runbook", new() { Runbook = "https://example.com/runbook" }),
         ("unique key that returns the existing job", Unique(V1.UniqueConflict.ReturnExisting)),
         ("unique key that replaces", Unique(V1.UniqueConflict.Replace)),
+        ("unique key with a version", Versioned(V1.UniqueConflict.Latest)),
     ];
 
     private static (string Field, JobSpec Job)[] Invalid() =>
@@ -109,6 +110,8 @@ internal static class BlockSubmitCases
         ("unique.key", new() { Unique = new() { Key = TooLong } }),
         ("unique.scope", new() { Unique = new() { Key = "k", Scope = (V1.UniqueScope)9 } }),
         ("unique.on_conflict", new() { Unique = new() { Key = "k", OnConflict = (V1.UniqueConflict)9 } }),
+        ("unique.version", Versioned(V1.UniqueConflict.Replace)),
+        ("on_dead.unique.version", new() { OnDead = new(Versioned(V1.UniqueConflict.Latest)) { Type = "next" } }),
         ("runbook", new() { Runbook = TooLong }),
     ];
 
@@ -161,6 +164,9 @@ internal static class BlockSubmitCases
 
     private static JobSpec Unique(V1.UniqueConflict onConflict) =>
         new() { Unique = new() { Key = "k", Scope = V1.UniqueScope.WhilePending, OnConflict = onConflict } };
+
+    private static JobSpec Versioned(V1.UniqueConflict onConflict) =>
+        new() { Unique = new() { Key = "k", OnConflict = onConflict, Version = 7 } };
 
     private static Timestamp At(DateTimeOffset time) => Timestamp.FromDateTimeOffset(time);
 

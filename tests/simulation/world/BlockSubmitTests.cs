@@ -222,11 +222,13 @@ public sealed class BlockSubmitTests
     private sealed record Answer(string Text, string? Id = null, Timestamp? Due = null)
     {
         public static Answer Of(SubmitResult result) => result.Job is { } job
-            ? new($"accepted {job.IsDuplicate} {job.IsExisting}", job.Id, Timestamp.FromDateTimeOffset(job.Due))
+            ? new(
+                $"accepted {job.IsDuplicate} {job.IsExisting} {(int)job.State}", job.Superseded ? null : job.Id,
+                Timestamp.FromDateTimeOffset(job.Due))
             : Of(result.Error!);
 
         public static Answer Of(V1.SubmitJobResponse job) =>
-            new($"accepted {job.Duplicate} {job.Existing}", job.Id, job.DueAt);
+            new($"accepted {job.Duplicate} {job.Existing} {(int)job.State}", job.Superseded ? null : job.Id, job.DueAt);
 
         public static Answer Of(SchedException error) => new(
             $"rejected {error.Reason} {error.Code} "

@@ -96,6 +96,8 @@ internal sealed partial class ClientActor
                 OperationKind.SubmitDated =>
                     SubmitAsync(_world.Jobs.DatedRequestOf(operation.Job, _process.Clock.GetUtcNow())),
                 OperationKind.SubmitOther => SubmitOtherAsync(operation.Job),
+                OperationKind.SetKey => SubmitAsync(_world.Jobs.SetOf(operation.Job)),
+                OperationKind.CancelKey => CancelByKeyAsync(operation.Job),
                 OperationKind.Get => GetAsync(_world.Jobs.IdOf(operation.Job)),
                 OperationKind.ListJobs => ListJobsAsync(World.Queues[operation.Job % World.Queues.Length]),
                 OperationKind.ListQueues => ListQueuesAsync(),
@@ -257,6 +259,13 @@ internal sealed partial class ClientActor
         _world.Saw(new CancelCompleted(Now, call, NameOf(id), code, (RunState)(result.State ?? 0)));
     }
 
+    private async Task CancelByKeyAsync(int version)
+    {
+        var (call, key) = (Ask(), JobRegistry.KeyOf(version));
+        var code = (await _client.CancelByKeyAsync(key, version)).Superseded ? ResultCode.Superseded : ResultCode.Done;
+        _world.Saw(new CancelCompleted(Now, call, NameOf($"{key}@{version}"), code, RunState.None));
+    }
+
     private long Ask(JobRequest? submit = null)
     {
         var dueAt = submit?.Due is { } due ? TicksOf(due) : (long?)null;
@@ -268,8 +277,9 @@ internal sealed partial class ClientActor
     private void Submitted(long call, string id, SubmittedJob job)
     {
         var code = job.IsExisting ? ResultCode.ReturnedExisting
+            : job.Superseded ? ResultCode.Superseded
             : job.IsDuplicate ? ResultCode.Duplicate : ResultCode.Done;
-        if (!job.IsExisting)
+        if (code is ResultCode.Done or ResultCode.Duplicate)
         {
             _world.Jobs.Acknowledge(id);
         }

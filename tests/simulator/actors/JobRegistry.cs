@@ -63,6 +63,24 @@ internal sealed class JobRegistry(Plan.Options options)
         return _requests[id];
     }
 
+    /// <summary>The unique key of the operation with this version.</summary>
+    public static string KeyOf(int version) => string.Create(CultureInfo.InvariantCulture, $"reminder-{version % 2}");
+
+    /// <summary>The job that the set with this version submits. Half of these jobs are due immediately.</summary>
+    public JobRequest SetOf(int version)
+    {
+        var id = string.Create(CultureInfo.InvariantCulture, $"set-{version}");
+        var random = new SeededRandom(options.Seed, id);
+        return new JobRequest
+        {
+            Id = id,
+            Type = "simulated",
+            Queue = World.Queues[random.Below(World.Queues.Length)],
+            Delay = TimeSpan.FromMilliseconds(random.Happens(1, 2) ? 0 : random.Below(3_000)),
+            Unique = new UniqueKey { Key = KeyOf(version), OnConflict = Sdk.UniqueConflict.Latest, Version = version },
+        };
+    }
+
     /// <summary>
     /// Returns the requests for a range of job numbers. Most large ranges consist of nearly identical jobs, as in a
     /// real application.

@@ -31,6 +31,7 @@ internal sealed class CaseGenerator(ulong seed)
     private readonly SeededRandom _faults = new(seed, "faults");
     private readonly SeededRandom _operations = new(seed, "operations");
     private readonly SeededRandom _bulk = new(seed, "bulk");
+    private readonly SeededRandom _keys = new(seed, "unique keys");
 
     public Case Draw()
     {
@@ -255,7 +256,24 @@ internal sealed class CaseGenerator(ulong seed)
             .. options.HasSchedules ? DrawScheduleOperations(options) : [],
             .. _bulk.Happens(1, 2) ? DrawBulkOperations(options) : [],
             .. _hasTenants ? DrawTenants(options) : [],
+            .. _keys.Happens(1, 2) ? DrawKeyOperations(options) : [],
         ];
+    }
+
+    // Delivers each versioned operation up to three times and up to three seconds late, as competing outbox relays do.
+    private IEnumerable<Operation> DrawKeyOperations(Options options)
+    {
+        var version = 0;
+        for (var at = 500; at < options.SafetyMs; at += (int)_keys.Between(1, 1_500))
+        {
+            var kind = _keys.Happens(1, 3) ? OperationKind.CancelKey : OperationKind.SetKey;
+            version += _keys.Below(3) + 1;
+            for (var deliveries = _keys.Below(3); deliveries >= 0; deliveries--)
+            {
+                var lateMs = _keys.Happens(1, 2) ? 0 : _keys.Below(3_000);
+                yield return new Operation(at + lateMs, _keys.Below(options.Clients) + 1, kind, version);
+            }
+        }
     }
 
     private IEnumerable<Operation> DrawTenants(Options options)

@@ -50,6 +50,12 @@ internal enum OperationKind
     /// Submits a job with an absolute due time two seconds in the future, to check that it does not start early.
     /// </summary>
     SubmitDated,
+
+    /// <summary>Sets a unique key's job. <see cref="Operation.Job"/> is the version, and selects the key.</summary>
+    SetKey,
+
+    /// <summary>Cancels by unique key, with a version as for <see cref="SetKey"/>.</summary>
+    CancelKey,
 }
 
 /// <summary>A planned client operation.</summary>
