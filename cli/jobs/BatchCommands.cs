@@ -20,9 +20,7 @@ internal static class BatchCommands
             NewChange(
                 new Command("close", "Closes a batch. It finishes when its last job finishes."),
                 static (client, name, stop) => client.Batches.CloseAsync(name, stop), globals, environment),
-            NewChange(
-                new Command("get", "Shows a batch and its job counts by state."),
-                static (client, name, stop) => client.Batches.GetAsync(name, stop), globals, environment),
+            NewGet(globals, environment),
             NewList(globals, environment),
             NewChange(
                 new Command("cancel", "Cancels the jobs in a batch. No follow-up job is submitted."),
@@ -46,6 +44,29 @@ internal static class BatchCommands
                 name, PolicyOptions.ReadFollowUp(success.Name, parsed.GetValue(success)),
                 PolicyOptions.ReadFollowUp(end.Name, parsed.GetValue(end)), stop),
             globals, environment);
+    }
+
+    private static Command NewGet(GlobalOptions globals, CliEnvironment environment)
+    {
+        var name = new Argument<string>("name") { Description = "The batch's name." };
+        var wait = new Option<bool>("--wait", "-w")
+        {
+            Description = "Wait until the batch finishes. Exits with 10 if it has failed, and 11 if it was cancelled.",
+        };
+        var command = new Command("get", "Shows a batch and its job counts by state.") { name, wait };
+        command.SetAction(globals, environment, async (context, parsed, stop) =>
+        {
+            // Unlike a wait, this request fails if the cluster is unreachable.
+            var batch = await context.CallAsync(client => client.Batches.GetAsync(parsed.GetValue(name)!, stop));
+            var waits = parsed.GetValue(wait);
+            batch = waits && !batch.IsFinished ? await context.Client.Batches.WaitAsync(batch.Name, stop) : batch;
+            Print(context, globals, batch);
+            return !waits ? ExitCodes.Ok
+                : batch.State == BatchState.Cancelled ? ExitCodes.Cancelled
+                : batch.HasFailed ? ExitCodes.Dead
+                : ExitCodes.Ok;
+        });
+        return command;
     }
 
     private static Option<string?> NewJob(string name, string description) =>

@@ -78,10 +78,11 @@ internal static class GetCommand
         return new JobInfo(message);
     }
 
-    private static async Task<int> WaitAsync(
+    /// <summary>Waits for a job, shows it, and returns the exit code.</summary>
+    public static async Task<int> WaitAsync(
         CommandContext context, string id, TimeSpan? limit, int? attemptsMax, CancellationToken stop)
     {
-        var job = await new JobWaiter(context, id).RunAsync(limit, attemptsMax, log: null, stop);
+        var job = await new JobWaiter(context, id).WaitAsync(limit, attemptsMax, stop);
         Show(context, job);
         return ExitCodeOf(context, job, limit, attemptsMax);
     }
@@ -91,7 +92,7 @@ internal static class GetCommand
     /// </summary>
     public static int ExitCodeOf(CommandContext context, JobInfo job, TimeSpan? limit, int? attemptsMax)
     {
-        if (JobWaiter.IsFinal(job.State))
+        if (job.IsFinished)
         {
             return ExitCodes.Of(job.State);
         }

@@ -75,7 +75,7 @@ internal static class JobOutput
         ("headers", Show(job.Headers)),
         ("labels", Show(job.Labels)),
         ("payload", Show(job.Payload)),
-        ("result", Show(job.Result)),
+        ("result", Show(job.Result) + (job.IsResultTruncated ? " (truncated)" : "")),
         ("error", job.Error));
 
     private static string Show(IReadOnlyDictionary<string, string> map) =>

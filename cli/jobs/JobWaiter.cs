@@ -2,17 +2,14 @@ using Sched.Sdk;
 
 namespace Sched.Cli.Jobs;
 
-/// <summary>
-/// Polls until a job finishes and prints each failed attempt, since retries can take hours. The interval grows from 50
-/// ms to 2 s, so short jobs are noticed quickly and many waiting scripts add little load.
-/// </summary>
+/// <summary>Waits until a job finishes and prints each failed attempt, since retries can take hours.</summary>
 internal sealed class JobWaiter(CommandContext context, string id)
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LastPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LastPause = TimeSpan.FromMilliseconds(500);
 
-    // The maximum poll interval while streaming a job's output. It is shorter than usual because a user is watching.
-    private static readonly TimeSpan LastPauseOfLog = TimeSpan.FromMilliseconds(500);
+    // A timer cannot be set for longer. A longer time limit counts as none.
+    private static readonly TimeSpan TimerMax = TimeSpan.FromDays(49);
 
     // When streaming output, how long to wait before printing why the job has not started.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(2);
@@ -24,42 +21,83 @@ internal sealed class JobWaiter(CommandContext context, string id)
     /// <summary>Returns the job when it finishes, the timeout expires or enough attempts have failed.</summary>
     /// <param name="limit">The longest time to wait; null for no limit.</param>
     /// <param name="attemptsMax">Stop waiting after this many failed attempts; null for no limit.</param>
-    /// <param name="log">Prints the job's output; null to print none.</param>
     /// <param name="stop">Cancels the wait.</param>
-    public async Task<JobInfo> RunAsync(TimeSpan? limit, int? attemptsMax, JobLog? log, CancellationToken stop)
+    public async Task<JobInfo> WaitAsync(TimeSpan? limit, int? attemptsMax, CancellationToken stop)
     {
-        var start = _time.GetTimestamp();
-        var (pause, lastPause) = (FirstPause, log is null ? LastPause : LastPauseOfLog);
+        // Unlike a watch, this request fails if the cluster is unreachable, and it returns the payload.
+        var job = await context.CallAsync(client => client.GetAsync(id, stop));
+        if (IsOver(job, attemptsMax))
+        {
+            return job;
+        }
+
+        var payload = job.Proto.Spec.Payload;
+        using var timeout = new CancellationTokenSource(
+            limit is { } span && span <= TimerMax ? span : Timeout.InfiniteTimeSpan, _time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
+        try
+        {
+            await foreach (var update in context.Client.WatchAsync(id, either.Token))
+            {
+                job = update;
+                if (IsOver(job, attemptsMax))
+                {
+                    break;
+                }
+            }
+        }
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
+        {
+            // The time limit has passed. The caller reports the last known state.
+        }
+
+        var shown = job.Proto.Clone();
+        shown.Spec.Payload = job.IsDeleted ? shown.Spec.Payload : payload;
+        return new JobInfo(shown);
+    }
+
+    /// <summary>
+    /// Prints the job's output until the job finishes or enough attempts have failed. Output has no stream, so this
+    /// polls, at an interval that grows while there is no new output.
+    /// </summary>
+    /// <param name="attemptsMax">Stop after this many failed attempts; null for no limit.</param>
+    /// <param name="log">Prints the job's output.</param>
+    /// <param name="stop">Cancels the wait.</param>
+    public async Task<JobInfo> FollowAsync(int? attemptsMax, JobLog log, CancellationToken stop)
+    {
+        var (start, pause) = (_time.GetTimestamp(), FirstPause);
         while (true)
         {
             var job = await context.Client.GetAsync(id, stop);
-            if (log is not null && await log.ShowAsync(job, from: 0, stop))
+            if (await log.ShowAsync(job, from: 0, stop))
             {
                 pause = FirstPause;
             }
 
-            if (log is not null && _time.GetElapsedTime(start) >= Silence)
+            if (_time.GetElapsedTime(start) >= Silence)
             {
                 PrintWaitReason(job);
             }
 
-            ShowFailures(job);
-            var left = limit - _time.GetElapsedTime(start) ?? TimeSpan.MaxValue;
-            if (IsFinal(job.State) || left <= TimeSpan.Zero || FailuresOf(job) >= attemptsMax)
+            if (IsOver(job, attemptsMax))
             {
                 return job;
             }
 
-            await Task.Delay(pause < left ? pause : left, _time, stop);
-            pause = pause * 1.5 < lastPause ? pause * 1.5 : lastPause;
+            await Task.Delay(pause, _time, stop);
+            pause = pause * 1.5 < LastPause ? pause * 1.5 : LastPause;
         }
     }
 
-    public static bool IsFinal(JobState state) => state is JobState.Succeeded or JobState.Dead or JobState.Cancelled
-        or JobState.Expired or JobState.Unknown;
-
     /// <summary>The number of failed attempts of an unfinished job, excluding the current attempt.</summary>
     public static int FailuresOf(JobInfo job) => job.Attempts - (job.State == JobState.Leased ? 1 : 0);
+
+    // Prints the new failures, and returns whether the wait has ended.
+    private bool IsOver(JobInfo job, int? attemptsMax)
+    {
+        ShowFailures(job);
+        return job.IsFinished || FailuresOf(job) >= attemptsMax;
+    }
 
     private void PrintWaitReason(JobInfo job)
     {

@@ -45,9 +45,9 @@ internal static class LogCommand
             await ExplainEmptyAsync(context, job);
         }
 
-        if (follows && !JobWaiter.IsFinal(job.State))
+        if (follows && !job.IsFinished)
         {
-            await new JobWaiter(context, id).RunAsync(limit: null, attemptsMax: null, log, stop);
+            await new JobWaiter(context, id).FollowAsync(attemptsMax: null, log, stop);
         }
 
         log.EndLine();

@@ -84,6 +84,11 @@ internal sealed class SubmitCommand
         HelpName = "LINK",
     };
 
+    private readonly Option<bool> _wait = new("--wait", "-w")
+    {
+        Description = "Wait until the job finishes, and show it, like 'job get --wait'.",
+    };
+
     private readonly PolicyOptions _policies = new();
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
@@ -96,7 +101,8 @@ internal sealed class SubmitCommand
         {
             return parsed.GetValue(options._from) is { } from
                 ? await options.SubmitManyAsync(context, from, stop)
-                : await SubmitOneAsync(context, options.Read(parsed, environment), stop);
+                : await SubmitOneAsync(
+                    context, options.Read(parsed, environment), parsed.GetValue(options._wait), stop);
         });
         return command;
     }
@@ -117,7 +123,9 @@ internal sealed class SubmitCommand
             var unique = new UniqueKey { Key = parsed.GetValue(key)!, OnConflict = UniqueConflict.Latest };
             return parsed.GetValue(options._type) is null
                 ? throw new UsageException("--type is missing. Specify the job's type.")
-                : SubmitOneAsync(context, options.Read(parsed, environment) with { Unique = unique }, stop);
+                : SubmitOneAsync(
+                    context, options.Read(parsed, environment) with { Unique = unique },
+                    parsed.GetValue(options._wait), stop);
         });
         return command;
     }
@@ -125,10 +133,11 @@ internal sealed class SubmitCommand
     private IEnumerable<Option> All() =>
     [
         _type, _id, _queue, _key, _due, _priority, _payload, _payloadFile, _header, _label, _runbook, _batch,
-        .. _policies.All, _from, _again,
+        .. _policies.All, _wait, _from, _again,
     ];
 
-    private static async Task<int> SubmitOneAsync(CommandContext context, JobRequest request, CancellationToken stop)
+    private static async Task<int> SubmitOneAsync(
+        CommandContext context, JobRequest request, bool waits, CancellationToken stop)
     {
         SubmittedJob job;
         try
@@ -141,6 +150,16 @@ internal sealed class SubmitCommand
             var other = await DuplicateJobReport.DescribeAsync(context, id, stop);
             return (ErrorReport.Of(error) with { Message = error.Message + other }).Write(
                 context.Environment.Error, context.Printer.IsJson);
+        }
+
+        if (waits)
+        {
+            if (!context.Printer.IsJson)
+            {
+                await context.Environment.Error.WriteLineAsync(PlainText.Line($"Waiting for job '{job.Id}'."));
+            }
+
+            return await GetCommand.WaitAsync(context, job.Id, limit: null, attemptsMax: null, stop);
         }
 
         if (context.Printer.IsJson)

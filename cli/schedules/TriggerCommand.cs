@@ -57,13 +57,13 @@ internal static class TriggerCommand
         }
 
         var log = new JobLog(context, id);
-        var job = await new JobWaiter(context, id).RunAsync(limit: null, AttemptsMax, log, stop);
+        var job = await new JobWaiter(context, id).FollowAsync(AttemptsMax, log, stop);
         log.EndLine();
         if (isJson)
         {
             GetCommand.Show(context, job);
         }
-        else if (JobWaiter.IsFinal(job.State))
+        else if (job.IsFinished)
         {
             await context.Environment.Error.WriteLineAsync(PlainText.Line(
                 $"Job '{id}' is {JobOutput.Show(job.State)}. {ErrorText.Headline(job.Error)}".TrimEnd()));

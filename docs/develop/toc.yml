@@ -9,6 +9,8 @@
       href: concurrency.md
     - name: Unique jobs and idempotency
       href: unique-jobs.md
+    - name: Results and waiting
+      href: results.md
     - name: Continuations
       href: continuations.md
     - name: Batches

@@ -25,6 +25,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     private long _lastSnapshot;
     private long _appliedIndex;
     private long _appliedTerm;
+    private volatile bool _reportsChanges;
 
     public EngineHost(IJobStore store)
     {
@@ -54,6 +55,16 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
     /// <summary>Jobs that will soon be leased. The leader starts and stops this cache.</summary>
     public JobCache Jobs { get; init; } = new();
+
+    /// <summary>
+    /// Whether entries fill <see cref="Effects.Changes"/>. After this is set, each change is either reported or visible
+    /// to the next <see cref="Read"/>.
+    /// </summary>
+    public bool ReportsChanges
+    {
+        get => _reportsChanges;
+        set => _reportsChanges = value;
+    }
 
     public string? ErrorOf(long term, ReadOnlyMemory<byte> entry) =>
         EntryReader.ErrorOf(entry.Span) ?? (EntryReader.TermOf(entry.Span) == term
@@ -238,6 +249,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
                 Rewinds = entry.Rewinds,
                 Callers = entry.Callers,
             };
+            effects.Changes = _reportsChanges ? [] : null;
             _isWhole = false;
             Apply(header, entry, results, effects);
             _isWhole = true;

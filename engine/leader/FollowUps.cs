@@ -129,6 +129,9 @@ internal sealed partial class FollowUps(
         var fairnessKey = next.Job.Key.IsEmpty ? parent.Key : next.Job.Key;
         var headers = Join(JobBody.Read(parent.Body).Headers, body.Headers, facts);
         var bytes = new ArrayBufferWriter<byte>();
+
+        // The result is copied, so that the follow-up needs neither a role to read its parent nor the parent's record.
+        body = body with { ParentResult = end.State == RunState.Succeeded ? end.Detail : default };
         (body with { Headers = headers, Owner = JobBody.Read(job.Spec.Body).Owner }).Write(bytes);
         var spec = new NewJob
         {

@@ -85,6 +85,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         _applied = new Mailbox<AppliedEntry>(scheduler, OnApplied);
         _lanes.Attach(_dispatcher, _timeAdvancer);
         _lanes.TermLost += End;
+        _sessions.ProgressReported = token => ProgressReported?.Invoke(token);
     }
 
     /// <summary>True if this node is the leader and has applied the first command of its term.</summary>
@@ -110,6 +111,12 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// false if the runtime recovers by reinitializing its leader state.
     /// </summary>
     public event Action<Exception, bool>? Failed;
+
+    /// <summary>Raised when this node has stopped leading.</summary>
+    public event Action? TermEnded;
+
+    /// <summary>Raised when the handler of a lease has reported progress.</summary>
+    public event Action<FencingToken>? ProgressReported;
 
     /// <summary>Subscribes to the replicated log's events.</summary>
     public void Start()
@@ -319,6 +326,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
 
         _serving.TrySetException(new NotLeaderException());
         _ = _serving.Task.Exception;
+        TermEnded?.Invoke();
     }
 
     private async Task FoundAsync(long term, TimeSpan pause)

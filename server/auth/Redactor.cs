@@ -7,8 +7,12 @@ namespace Sched.Server.Auth;
 /// <summary>Removes payloads and results from a response. The proto files mark them with "debug_redact".</summary>
 internal static class Redactor
 {
+    // The header of a follow-up job that contains the start of its parent's result.
+    private const string ParentResultHeader = "sched-parent-result";
+
     public static void Hide(IMessage message)
     {
+        (message as V1.JobSpec)?.Headers.Remove(ParentResultHeader);
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
         {
             if (field.GetOptions()?.DebugRedact == true)

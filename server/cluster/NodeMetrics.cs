@@ -34,6 +34,7 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("sched.memory.usage", "By", "Memory in use that cannot be reclaimed.", () => Known(status.Memory)?.Bytes);
         Gauge("sched.memory.limit", "By", "The cgroup's or machine's limit.", () => Known(status.Memory)?.LimitBytes);
         Gauge("sched.worker.connections", "{connection}", "Open worker streams.", () => workers.ConnectionCount);
+        Gauge("sched.waiters", "{request}", "Open waits and watches for jobs and batches.", () => status.Waiters);
         _meter.CreateObservableCounter(
             "sched.lost_leases", () => status.LostLeases, "{lease}", "Acks rejected because the lease was lost.");
 

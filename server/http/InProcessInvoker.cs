@@ -150,16 +150,6 @@ internal sealed class InProcessInvoker : ServiceBinderBase
         }
     }
 
-    private sealed class MessageStream<T>(Func<IMessage, Task> write) : IServerStreamWriter<T>
-    {
-        public WriteOptions? WriteOptions { get; set; }
-
-        public Task WriteAsync(T message) => write((IMessage)message!);
-
-        public Task WriteAsync(T message, CancellationToken cancellationToken) =>
-            WriteAsync(message).WaitAsync(cancellationToken);
-    }
-
     private sealed class InProcessCallContext : ServerCallContext
     {
         // The key under which the gRPC library looks up the HttpContext.

@@ -63,10 +63,14 @@ internal sealed partial class JobEndpoint
     public override Task<Batch> GetBatch(GetBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
+            if (request.Wait is not null)
+            {
+                return await WaitForBatchAsync(request, context);
+            }
+
             var space = RequestDefaults.Namespace(request.Namespace);
             await node.Runtime.BarrierAsync(context.CancellationToken);
-            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            return MessageOf(await FindBatchAsync(space, request.Name, Caller.Of(context), isRead: true), space, epoch);
+            return await ReadBatchAsync(space, request.Name, context);
         });
 
     public override Task<ListBatchesResponse> ListBatches(ListBatchesRequest request, ServerCallContext context) =>

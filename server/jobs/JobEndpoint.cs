@@ -21,7 +21,8 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         node.Scheduler.RunAsync(() => SubmitManyAsync(request, context));
 
     public override Task<Job> GetJob(GetJobRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => GetAsync(request, context));
+        node.Scheduler.RunAsync(
+            () => request.Wait is null ? GetAsync(request, context) : WaitForJobAsync(request, context));
 
     public override Task<ListJobsResponse> ListJobs(ListJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => ListAsync(request, context));

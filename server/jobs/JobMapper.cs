@@ -70,7 +70,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
 
         if (outcome.State == RunState.Succeeded)
         {
-            message.Result = UnsafeByteOperations.UnsafeWrap(outcome.Detail);
+            (message.Result, message.ResultTruncated) = StoredResult.Read(outcome.Detail);
         }
         else
         {

@@ -13,7 +13,7 @@ internal sealed class LeaderRoute : IDisposable
 {
     private const string SkipEntry = "/sched.v1.ClusterService/SkipEntry";
 
-    private static readonly string[] Reads = ["Get", "List", "Count"];
+    private static readonly string[] Reads = ["Get", "List", "Count", "Watch"];
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);

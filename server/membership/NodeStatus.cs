@@ -10,6 +10,9 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     private long _lostLeases;
     private volatile bool _isStopping;
 
+    /// <summary>Raised when <see cref="IsStopping"/> has become true.</summary>
+    public event Action? StopBegan;
+
     public NodeAlerts Alerts => alerts;
 
     public DiskState Disk => disk;
@@ -53,7 +56,14 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     /// <summary>The number of acks that <c>WorkerConnection</c> rejected because of a stale fencing token.</summary>
     public long LostLeases => Interlocked.Read(ref _lostLeases);
 
-    public void BeginStop() => _isStopping = true;
+    /// <summary>The number of open long polls and watch streams. Set by <c>WaitInterceptor</c>.</summary>
+    public int Waiters { get; set; }
+
+    public void BeginStop()
+    {
+        _isStopping = true;
+        StopBegan?.Invoke();
+    }
 
     public void CountLostLeases(int count) => Interlocked.Add(ref _lostLeases, count);
 }

@@ -23,6 +23,9 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     /// <summary>The scheduler for calendar calculations, which can be slow. Defaults to the main scheduler.</summary>
     public SerialScheduler Calendar { get => field ?? Scheduler; init; }
 
+    /// <summary>Times long polls and watch streams. Default: <see cref="Time"/>.</summary>
+    public TimeProvider WaitTime { get => field ?? Time; init; }
+
     public required EngineHost Host { get; init; }
     public required LeaderRuntime Runtime { get; init; }
     public required IRecordReader Readers { get; init; }

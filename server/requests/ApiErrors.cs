@@ -112,6 +112,11 @@ internal static class ApiErrors
         + $"{4 * streams}. Start fewer workers with more slots.",
         ("limit", "streams"));
 
+    public static ApiError TooManyWaiters(string client, long waiters) => new(
+        StatusCode.ResourceExhausted, ErrorReason.Overloaded,
+        $"Client {client} has reached the limit of {waiters} waits and watches, or all clients together have reached "
+        + $"{4 * waiters}. Wait for a batch instead of its jobs, or raise --max-waiters on all nodes.");
+
     public static ApiError TooMuchHeld(string client, long bytes) => new(
         StatusCode.ResourceExhausted, ErrorReason.Overloaded,
         $"Client {client} has {bytes >> 20} MB of pending requests and unread responses, or all clients together "

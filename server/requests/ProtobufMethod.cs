@@ -12,11 +12,12 @@ internal static class ProtobufMethod<TRequest, TResponse>
     private static readonly Marshaller<TResponse> Responses = MarshallerOf<TResponse>();
 
     /// <param name="fullName">The RPC path: <c>/package.Service/Method</c>.</param>
-    public static Method<TRequest, TResponse> Of(string fullName)
+    /// <param name="type">Whether the RPC streams.</param>
+    public static Method<TRequest, TResponse> Of(string fullName, MethodType type = MethodType.Unary)
     {
         var nameStart = fullName.LastIndexOf('/');
         return new Method<TRequest, TResponse>(
-            MethodType.Unary, fullName[1..nameStart], fullName[(nameStart + 1)..], Requests, Responses);
+            type, fullName[1..nameStart], fullName[(nameStart + 1)..], Requests, Responses);
     }
 
     private static Marshaller<T> MarshallerOf<T>() => Marshallers.Create(

@@ -85,6 +85,7 @@ internal sealed record NodeSettings
     public int ElectionTimeoutLowerMs { get; init; } = 300;
     public int ElectionTimeoutUpperMs { get; init; } = 500;
     public long ExpectedJobs { get; init; } = 1_000_000;
+    public long MaxWaiters { get; init; } = 50_000;
     public CheckpointBounds Checkpoints { get; init; } = new();
     public LogBounds LogBounds { get; init; } = new();
     /// <summary>How many bytes to keep free on the disk. Default: 1 GiB.</summary>

@@ -165,6 +165,12 @@ internal static class SettingKeys
     public const string ExpectedJobs = "expected-jobs";
 
     /// <summary>
+    /// One API token name, or one address without authentication, may use a quarter. The leader counts the waiters of
+    /// all nodes. Further waiters are rejected with OVERLOADED. Range: 4 to 1,000,000.
+    /// </summary>
+    public const string MaxWaiters = "max-waiters";
+
+    /// <summary>
     /// 64 MB of entries also trigger a checkpoint. Each node adds up to 50% at random, so that nodes do not write
     /// checkpoints simultaneously. Startup replays all entries since the last checkpoint. Range: 1 to 499,999.
     /// </summary>
@@ -249,6 +255,7 @@ internal static class SettingKeys
             + "this node's member address; set it to bind elsewhere, such as 0.0.0.0:7071."),
         new(Peer, "HOST:PORT", "127.0.0.1:7072", "Listener for peer RPCs. Follows --member like --raft."),
         new(ExpectedJobs, "NUMBER", "1000000", "Expected number of stored jobs. Sets the index size."),
+        new(MaxWaiters, "NUMBER", "50000", "Maximum number of open waits and watches for jobs and batches."),
         new(CheckpointEntries, "NUMBER", "250000", "Number of log entries between checkpoints."),
         new(CheckpointPause, "NUMBER", "30000", "Minimum interval between checkpoints, in milliseconds."),
         new(LogAlarmEntries, "NUMBER", "300000", "Alerts when a member is this many log entries behind."),

@@ -65,6 +65,7 @@ internal sealed class SettingsValidator(RawSettings raw)
             ElectionTimeoutLowerMs = lower,
             ElectionTimeoutUpperMs = upper,
             ExpectedJobs = Number(SettingKeys.ExpectedJobs, 1_000, 1_000_000_000),
+            MaxWaiters = Number(SettingKeys.MaxWaiters, 4, 1_000_000),
             Checkpoints = checkpoints,
             LogBounds = LogLimits(checkpoints),
             DiskReserveBytes = Number(SettingKeys.DiskReserve, 0, 1 << 20) << 20,

@@ -6,7 +6,8 @@ namespace Sched.Server.Telemetry;
 
 /// <summary>The rate, errors and latency of client requests.</summary>
 /// <remarks>
-/// A request is counted once, by the node that the client called, whether it came by gRPC or by HTTP.
+/// A request is counted once, by the node that the client called, whether it came by gRPC or by HTTP. Waits and
+/// watches are counted only if they are not admitted, because their duration is not latency.
 /// <c>rpc_method</c> is a name such as <c>sched.v1.JobService/SubmitJob</c>, or <c>_OTHER</c> for an unknown method or
 /// an unauthenticated caller.
 /// <c>rpc_response_status_code</c> is a gRPC code such as <c>OK</c> or <c>UNAVAILABLE</c>. The <c>outcome</c> of a

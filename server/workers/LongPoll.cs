@@ -166,6 +166,7 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
             Cancelling = run.IsCancelling,
             Batch = job.Occurrence is null ? delivered.Batch : JobMapper.IdOf(job),
         };
+        (taken.ParentResult, taken.ParentResultTruncated) = StoredResult.Read(body.ParentResult);
         foreach (var (name, value) in body.Headers)
         {
             taken.Headers.Add(name, value);

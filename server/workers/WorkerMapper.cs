@@ -1,9 +1,9 @@
 using System.Text;
 using Sched.Engine;
 using Sched.Leader;
+using Sched.Server.Jobs;
 using Sched.Server.Output;
 using Sched.V1;
-using Sched.Wire.Format;
 using AckItem = Sched.Engine.AckItem;
 using ErrorText = Sched.Sdk.ErrorText;
 using LeaseNotice = Sched.Engine.LeaseNotice;
@@ -211,15 +211,8 @@ internal static class WorkerMapper
         return new ServerMessage { Notices = message };
     }
 
-    private static ReadOnlyMemory<byte> DetailOf(V1.AckItem item) =>
-        item.Kind != AckKind.AckSuccess ? Encoding.UTF8.GetBytes(ErrorText.Truncate(item.Error))
-        : item.Result.Length > Limits.ResultBytesMax ? CutResult(item.Result.Memory)
-        : item.Result.Memory;
-
-    // Truncates an oversized result instead of rejecting it, because the job has already succeeded.
-    private static ReadOnlyMemory<byte> CutResult(ReadOnlyMemory<byte> result)
-    {
-        var mark = "... (truncated to a size of 4,096 bytes)"u8;
-        return (byte[])[.. Utf8Text.Cut(result, Limits.ResultBytesMax - mark.Length).Span, .. mark];
-    }
+    // An oversized result is truncated instead of rejected, because the job has already succeeded.
+    private static ReadOnlyMemory<byte> DetailOf(V1.AckItem item) => item.Kind == AckKind.AckSuccess
+        ? StoredResult.Of(item.Result.Memory)
+        : Encoding.UTF8.GetBytes(ErrorText.Truncate(item.Error));
 }

@@ -10,8 +10,8 @@ internal sealed partial class World
     private Func<ScriptContext, Task>? _script;
 
     /// <summary>
-    /// Runs a script on virtual time, with the real SDK and real nodes but no faults. The history checker is off,
-    /// because it does not track the script's jobs. Rethrows exceptions from the script or any simulated process.
+    /// Runs a script on virtual time, with the real SDK and real nodes but no random faults. The history checker is
+    /// off, because it does not track the script's jobs. Rethrows exceptions from the script or any simulated process.
     /// </summary>
     public static void Play(Func<ScriptContext, Task> script)
     {
@@ -35,6 +35,10 @@ internal sealed partial class World
             System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(fault);
         }
     }
+
+    /// <summary>Injects a fault that is never healed.</summary>
+    public void InjectIntoLeader(Plan.FaultKind kind) =>
+        Timeline.After(0, () => HappenToNode(new Plan.Fault(0, kind, 0, 0), Raft.Leader + 1));
 
     private void StartScript(Func<ScriptContext, Task> script)
     {
@@ -68,4 +72,7 @@ internal sealed class ScriptContext(World world, Process process)
 
     /// <summary>Default options for a worker in this process.</summary>
     public JobWorkerOptions WorkerOptions => WorkerActor.OptionsOf(world, process);
+
+    /// <inheritdoc cref="World.InjectIntoLeader"/>
+    public void InjectIntoLeader(Plan.FaultKind kind) => world.InjectIntoLeader(kind);
 }

@@ -200,6 +200,15 @@ internal sealed class TestNode : IAsyncDisposable
                 SilenceClock = silence,
             },
             _loggers.CreateLogger<LeaderRuntime>());
-        return new Replica(self, _status) { Scheduler = scheduler, Host = _engine, Runtime = runtime, Readers = store };
+        return new Replica(self, _status)
+        {
+            Scheduler = scheduler,
+            Host = _engine,
+            Runtime = runtime,
+            Readers = store,
+
+            // Advancing the test's clock must not interrupt long polls.
+            WaitTime = TimeProvider.System,
+        };
     }
 }

@@ -97,6 +97,7 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 
     private void Relist(BatchState batch, BatchListing listing)
     {
+        entry.Effects.Changes?.Add(new StateChange(batch.Number, IsBatch: true, IsFinal: !listing.IsUnfinished));
         if (listing != batch.Listing)
         {
             List(batch, change: -1);

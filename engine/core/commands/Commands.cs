@@ -321,7 +321,9 @@ public readonly record struct RunRef(long Seq, FencingToken Token);
 /// <param name="Seq">The run's sequence number.</param>
 /// <param name="Token">The fencing token of its lease.</param>
 /// <param name="AckType">The outcome that the worker reports.</param>
-/// <param name="Detail">An error of at most 5 KiB, or a result of at most 4 KiB.</param>
+/// <param name="Detail">
+/// An error of at most 5 KiB, or a result of at most 4 KiB. One more byte marks a result that was truncated.
+/// </param>
 public readonly record struct AckItem(long Seq, FencingToken Token, AckType AckType, ReadOnlyMemory<byte> Detail)
 {
     /// <summary>The snooze duration or retry delay, in ms; 0 uses the run's backoff.</summary>

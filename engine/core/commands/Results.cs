@@ -62,8 +62,15 @@ public sealed class Effects
     /// <summary>Whether a bulk operation has started.</summary>
     public bool HasBulkOperation { get; set; }
 
+    /// <summary>
+    /// If not null, receives the runs and batches that changed, possibly several times each. Leases of plain runs are
+    /// only in <see cref="Granted"/>, and becoming due is not reported. The engine never reads this list.
+    /// </summary>
+    public List<StateChange>? Changes { get; set; }
+
     public void Clear()
     {
+        Changes?.Clear();
         Granted.Clear();
         Activated.Clear();
         Notices.Clear();
@@ -73,6 +80,12 @@ public sealed class Effects
         NeedsOccurrences = HasBulkOperation = false;
     }
 }
+
+/// <summary>A run or a batch has changed.</summary>
+/// <param name="Number">The sequence number of the run or batch.</param>
+/// <param name="IsBatch">Whether it is a batch.</param>
+/// <param name="IsFinal">Whether it has finished or was removed.</param>
+public readonly record struct StateChange(long Number, bool IsBatch, bool IsFinal);
 
 /// <summary>
 /// Runs of one queue that were leased together. The run at position i has the token <c>FirstToken + i</c>.

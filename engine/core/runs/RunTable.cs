@@ -62,6 +62,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
             _changed = slot;
         }
 
+        _entry.Effects.Changes?.Add(new StateChange(_rows.Peek(slot).Seq, IsBatch: false, IsFinal: false));
         return ref _rows[slot];
     }
 
@@ -99,6 +100,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         Invariant.Holds(!Live[seq]);
         Live.Set(seq);
         _entry.ToggleFact(HashMixer.Mix((ulong)seq));
+        _entry.Effects.Changes?.Add(new StateChange(seq, IsBatch: false, IsFinal: false));
     }
 
     public void EndLife(long seq)
@@ -106,6 +108,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         var wasLive = Live.Clear(seq);
         Invariant.Holds(wasLive);
         _entry.ToggleFact(HashMixer.Mix((ulong)seq));
+        _entry.Effects.Changes?.Add(new StateChange(seq, IsBatch: false, IsFinal: true));
     }
 
     public int AddSide(in RunOptionsRow side)

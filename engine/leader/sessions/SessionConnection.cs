@@ -85,6 +85,7 @@ public sealed class SessionConnection
         if (IsCurrent && _session.Started.Contains(token.Value))
         {
             _session.Progress[token.Value] = new RunProgress(percent, note, _tracker.NowMs);
+            _tracker.ProgressReported?.Invoke(token);
         }
     }
 

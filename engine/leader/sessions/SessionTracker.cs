@@ -59,6 +59,9 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
     /// <summary>The current cluster time, in ms since the cluster epoch.</summary>
     public long NowMs => _clock.NowMs();
 
+    /// <summary>Called after a lease's progress has changed.</summary>
+    public Action<FencingToken>? ProgressReported { get; set; }
+
     /// <summary>The latest progress reported for a lease.</summary>
     public RunProgress? ProgressOf(uint session, FencingToken token) =>
         _sessions.TryGetValue(session, out var live) && live.Progress.TryGetValue(token.Value, out var progress)

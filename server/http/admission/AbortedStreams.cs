@@ -31,7 +31,8 @@ internal sealed class AbortedStreams(TimeProvider time)
         }
         finally
         {
-            if (context.RequestAborted.IsCancellationRequested
+            // An application may cancel thousands of waits at once. They were authenticated and have their own limit.
+            if (context.RequestAborted.IsCancellationRequested && WaitScope.Of(context) is null
                 && context.Features.Get<AbortedStreams>() is { } aborted && aborted.IsOneTooMany())
             {
                 context.Features.Get<IConnectionLifetimeFeature>()?.Abort();

@@ -44,6 +44,12 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation)
     {
+        if (WaitInterceptor.IsWatch(request))
+        {
+            await continuation(request, await AuthorizeWatchAsync((IMessage)request, responseStream, context), context);
+            return;
+        }
+
         // If the token is revoked, abort the stream but still wait for the handler, so that the web server does not
         // reuse the stream object while the handler is writing.
         using var stream = await OpenAsync(context, () => Streams.Abort(context));
@@ -70,6 +76,24 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
         }
 
         await served;
+    }
+
+    // Authorizes a watch like a unary request, and returns a stream that redacts. WaitInterceptor handles revocation.
+    private async Task<IServerStreamWriter<T>> AuthorizeWatchAsync<T>(
+        IMessage request, IServerStreamWriter<T> responses, ServerCallContext context)
+    {
+        var caller = await authenticator.AdmitAsync(context);
+        var space = MethodPermissions.NamespaceOf(request, caller.Principal);
+        ApiErrors.ThrowIf(MethodPermissions.Check(MethodPermissions.Of(context.Method)!, caller, space));
+        return new MessageStream<T>(update =>
+        {
+            if (!caller.SeesContents)
+            {
+                Redactor.Hide(update);
+            }
+
+            return responses.WriteAsync((T)update);
+        });
     }
 
     private async Task<IDisposable?> OpenAsync(ServerCallContext context, Action end)

@@ -13,7 +13,7 @@ internal static class AdmissionPipeline
     public static readonly IReadOnlyList<Type> Interceptors =
     [
         typeof(SubmissionCounter), typeof(ErrorInterceptor), typeof(AccessInterceptor), typeof(TracingInterceptor),
-        typeof(ForwardingInterceptor),
+        typeof(WaitInterceptor), typeof(ForwardingInterceptor),
     ];
 
     /// <summary>Adds the middleware, and then one branch for each handler.</summary>

@@ -14,9 +14,9 @@ using Sched.Wire.Api;
 namespace Sched.Server.Http;
 
 /// <summary>
-/// Lets every node accept all unary RPCs: a follower forwards them to the leader's peer listener. To prevent loops, a
-/// request is forwarded only once and fails if the second node is not the leader either. Single-job submissions are
-/// forwarded over one shared stream.
+/// Lets every node accept all unary RPCs and watches: a follower forwards them to the leader's peer listener. To
+/// prevent loops, a request is forwarded only once and fails if the second node is not the leader either. Single-job
+/// submissions are forwarded over one shared stream.
 /// </summary>
 internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler scheduler) : Interceptor
 {
@@ -75,15 +75,71 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
             : throw route.NoLeader().ToException();
     }
 
+    public override async Task ServerStreamingServerHandler<TRequest, TResponse>(
+        TRequest request,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        ServerStreamingServerMethod<TRequest, TResponse> continuation)
+    {
+        if (WaitInterceptor.IsWatch(request) && !route.IsHere && !route.IsServedWhileStalled(context.Method))
+        {
+            var leader = CallerHeaders.IsForwarded(context) ? null : await route.WaitAsync(context.CancellationToken);
+            if (!route.IsHere)
+            {
+                var (link, left) = leader ?? throw route.NoLeader().ToException();
+                await ForwardWatchAsync(request, responseStream, context, link, left);
+                return;
+            }
+        }
+
+        await continuation(request, responseStream, context);
+    }
+
+    private async Task ForwardWatchAsync<TRequest, TResponse>(
+        TRequest request,
+        IServerStreamWriter<TResponse> responses,
+        ServerCallContext context,
+        PeerLink leader,
+        CancellationToken left)
+        where TRequest : class
+        where TResponse : class
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(WaitScope.TokenOf(context), left);
+        route.SetOut();
+        try
+        {
+            using var call = leader.Invoker.AsyncServerStreamingCall(
+                ProtobufMethod<TRequest, TResponse>.Of(context.Method, MethodType.ServerStreaming), host: null,
+                new CallOptions(CallerHeaders.Forward(context), cancellationToken: either.Token), request);
+
+            // The leader checks job ownership and redacts the updates.
+            Caller.Of(context).SeesContents = true;
+            while (await call.ResponseStream.MoveNext(CancellationToken.None))
+            {
+                await responses.WriteAsync(call.ResponseStream.Current, CancellationToken.None);
+            }
+        }
+        catch (RpcException e)
+        {
+            context.CancellationToken.ThrowIfCancellationRequested();
+            throw LeaderRoute.ErrorFromLeader(e) ?? LostOnTheWay(context.Method).ToException();
+        }
+        finally
+        {
+            route.ComeBack();
+        }
+    }
+
     // Whether this caller may read stale state. A node without a leader does not learn of token revocations, so after a
     // minute, callers with a token may only list alerts.
     private bool MayReadOld(ServerCallContext context) =>
         route.StateAge < ClusterHealth.TokensTrustedFor || Caller.Of(context).Principal.Token.Id == 0
         || context.Method == Alerts;
 
-    // Whether a stale read is allowed. Never for GetJob, which must reflect every acknowledged change.
+    // Whether a stale read is allowed. Never for a wait, or for GetJob, which must reflect every acknowledged change.
     private bool IsOldStateEnough(ServerCallContext context) =>
         context.RequestHeaders.GetValue(OldStateHeader) is not null && route.HasState && MayReadOld(context)
+        && WaitScope.Of(context.GetHttpContext()) is null
         && LeaderRoute.IsRead(context.Method) && context.Method != $"/{JobService.Descriptor.FullName}/GetJob";
 
     /// <summary>
@@ -157,7 +213,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
         where TResponse : class
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
-            context.CancellationToken, context.Method == Transfer ? CancellationToken.None : left);
+            WaitScope.TokenOf(context), context.Method == Transfer ? CancellationToken.None : left);
         var headers = CallerHeaders.Forward(context);
         if (NodeTracing.CurrentTraceParent is { } traceParent)
         {

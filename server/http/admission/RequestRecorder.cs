@@ -47,10 +47,12 @@ internal sealed class RequestRecorder(ConnectionRotator rotator)
                 RequestKind.HttpApi => MethodsByPath.GetValueOrDefault(JsonTranscoder.MethodOf(context)),
                 _ => "ping",
             };
-            RequestMetrics.RecordCall(
-                method ?? RequestMetrics.UnknownMethod,
-                code ?? (context.RequestAborted.IsCancellationRequested ? StatusCode.Cancelled : StatusCode.Unknown),
-                Stopwatch.GetElapsedTime(startedAt));
+            code ??= context.RequestAborted.IsCancellationRequested ? StatusCode.Cancelled : StatusCode.Unknown;
+            if (WaitScope.Of(context) is null)
+            {
+                RequestMetrics.RecordCall(
+                    method ?? RequestMetrics.UnknownMethod, code.Value, Stopwatch.GetElapsedTime(startedAt));
+            }
         }
     }
 }

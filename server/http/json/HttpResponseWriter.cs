@@ -51,8 +51,7 @@ internal static class HttpResponseWriter
     /// </param>
     public static Task RejectAsync(HttpContext context, RpcException error, string body = "")
     {
-        var answer = ErrorTrailer.Read(error)
-            ?? new ItemError { Code = (int)error.StatusCode, Message = error.Status.Detail };
+        var answer = ErrorOf(error);
         if (body.Length > 1 && answer.Fields.Count > 0)
         {
             foreach (var field in answer.Fields)
@@ -88,6 +87,9 @@ internal static class HttpResponseWriter
 
         return SendAsync(context, JsonWriter.Write(answer), status);
     }
+
+    public static ItemError ErrorOf(RpcException error) =>
+        ErrorTrailer.Read(error) ?? new ItemError { Code = (int)error.StatusCode, Message = error.Status.Detail };
 
     /// <summary>The gRPC status that corresponds to the response.</summary>
     public static StatusCode StatusOf(HttpContext context) => context.Features.Get<ItemError>() switch

@@ -45,6 +45,9 @@ internal sealed class HttpRoute
     /// </summary>
     public string Body { get; }
 
+    /// <summary>Whether the response is server-sent events. The only other stream is the bytes of a backup.</summary>
+    public bool IsEventStream => Call.IsServerStreaming && Call.OutputType != BackupChunk.Descriptor;
+
     /// <summary>The request field that a path segment maps to.</summary>
     public static string? FieldOf(string part) =>
         part.StartsWith('{') ? part[1..part.IndexOf('}', StringComparison.Ordinal)] : null;

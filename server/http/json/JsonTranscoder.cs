@@ -15,7 +15,8 @@ namespace Sched.Server.Http;
 /// Serves every public RPC as HTTP with JSON. A request is transcoded to its gRPC message and goes through the same
 /// authentication, authorization, forwarding and auditing.
 /// </summary>
-internal sealed class JsonTranscoder(InProcessInvoker calls, PingHandler pings, Authenticator authenticator)
+internal sealed class JsonTranscoder(
+    InProcessInvoker calls, PingHandler pings, Authenticator authenticator, TimeProvider time)
 {
     public const string OpenApiPath = "/v1/openapi.json";
 
@@ -54,6 +55,14 @@ internal sealed class JsonTranscoder(InProcessInvoker calls, PingHandler pings, 
             var request = route.Read(path, context.Request.Query, await BodyAsync(context));
             TakeKeyAsId(context, request, route);
             TraceHeaders.CopyToJobs(context.Request, request);
+            if (route.IsEventStream)
+            {
+                var method = NameOf(route);
+                using var events = new EventStreamWriter(context, time);
+                await events.RunAsync(write => calls.StreamAsync(method, request, context, write));
+                return;
+            }
+
             if (route.Call.IsServerStreaming)
             {
                 context.Response.ContentType = "application/octet-stream";

@@ -18,6 +18,8 @@ internal static class OpenApiPage
     private sealed class Page(IReadOnlyDictionary<string, string> comments)
     {
         private const string Json = "application/json";
+        private const string Events =
+            "Server-sent events. The schema describes their data. An event named 'error' has an 'ItemError'.";
 
         private readonly JsonObject _schemas = [];
 
@@ -79,8 +81,10 @@ internal static class OpenApiPage
                 {
                     ["200"] = new JsonObject
                     {
-                        ["description"] = "",
-                        ["content"] = route.Call.IsServerStreaming
+                        ["description"] = route.IsEventStream ? Events : "",
+                        ["content"] = route.IsEventStream
+                            ? Content(route.Call.OutputType, EventStreamWriter.ContentType)
+                            : route.Call.IsServerStreaming
                             ? new JsonObject { ["application/octet-stream"] = new JsonObject() }
                             : Content(route.Call.OutputType),
                     },
@@ -109,9 +113,9 @@ internal static class OpenApiPage
             field.Name != route.Body && !JsonShape.IsInline(field.Field)
             && (route.Body.Length == 0 || field.Name == "namespace");
 
-        private JsonObject Content(MessageDescriptor type) => new()
+        private JsonObject Content(MessageDescriptor type, string mediaType = Json) => new()
         {
-            [Json] = new JsonObject { ["schema"] = Reference(type) },
+            [mediaType] = new JsonObject { ["schema"] = Reference(type) },
         };
 
         private JsonObject Reference(MessageDescriptor type)

@@ -322,9 +322,11 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         var tokens = new TokenLookup(_replica);
         var authenticator = new Authenticator(
             _replica, tokens, _route, new AuthFailureTracker(Process.Clock, NullLogger<AuthFailureTracker>.Instance));
+        var streams = new OpenStreams(tokens, Process.Clock);
         var server = new VirtualServer(
             new ErrorInterceptor(_status, errors),
-            new AccessInterceptor(authenticator, new OpenStreams(tokens, Process.Clock)),
+            new AccessInterceptor(authenticator, streams),
+            new WaitInterceptor(self, _status, streams),
             new ForwardingInterceptor(_route, Process.Scheduler));
         var outputs = new OutputReplicator(own: null, _peers, self.Time);
         var jobs = new JobEndpoint(_replica, outputs);

@@ -38,8 +38,21 @@ internal sealed class VirtualInvoker(VirtualNetwork network, Process from, strin
         throw new NotSupportedException();
 
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
-        Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
-        throw new NotSupportedException();
+        Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request)
+    {
+        var stream = new VirtualStream(network, from, endpoint, method.FullName, options);
+
+        // The network's observer understands only the messages of workers.
+        (stream.ToServer.Written, stream.ToClient.Taken) = (null, null);
+        stream.Open();
+        _ = stream.ToServer.WriteAsync(Bytes.Of(method.RequestMarshaller, request));
+        return new AsyncServerStreamingCall<TResponse>(
+            new PipeReader<TResponse>(stream.ToClient, method.ResponseMarshaller),
+            Task.FromResult(new Metadata()),
+            static () => Status.DefaultSuccess,
+            static () => [],
+            stream.CancelByClient);
+    }
 
     public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method, string? host, CallOptions options) =>

@@ -39,7 +39,20 @@ internal sealed class VirtualServer(params Interceptor[] interceptors) : Service
     public override void AddMethod<TRequest, TResponse>(
         Method<TRequest, TResponse> method, ServerStreamingServerMethod<TRequest, TResponse>? handler)
     {
-        // Server-streaming methods are not registered, because they only transfer files and simulated nodes have none.
+        var next = handler!;
+        foreach (var interceptor in interceptors.Reverse())
+        {
+            var inner = next;
+            next = (request, responses, context) =>
+                interceptor.ServerStreamingServerHandler(request, responses, context, inner);
+        }
+
+        _streams.Add(method.FullName, async (requests, responses, context) =>
+        {
+            var reader = new PipeReader<TRequest>(requests, method.RequestMarshaller);
+            await reader.MoveNext(CancellationToken.None);
+            await next(reader.Current, new PipeWriter<TResponse>(responses, method.ResponseMarshaller), context);
+        });
     }
 
     public override void AddMethod<TRequest, TResponse>(

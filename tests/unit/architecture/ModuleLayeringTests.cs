@@ -62,6 +62,7 @@ public sealed class ModuleLayeringTests
     [InlineData("UntrustedClockJump", "ClockMonitor")]
     [InlineData("Memory", "MemoryMonitor")]
     [InlineData("IsMemoryFull", "MemoryMonitor")]
+    [InlineData("Waiters", "WaitInterceptor")]
     [InlineData("IsLow", "DiskMonitor")]
     [InlineData("IsOutOfSpace", "DiskMonitor")]
     public void A_status_flag_has_one_writer(string flag, string writer) => Assert.Equal(

@@ -84,6 +84,18 @@ internal sealed class FakeCluster(PumpedScheduler pump)
         return stream;
     }
 
+    /// <summary>A server stream. Each read reaches the test as a call.</summary>
+    private sealed class Updates<T>(Func<CancellationToken, Task<object>> next) : IAsyncStreamReader<T>
+    {
+        public T Current { get; private set; } = default!;
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            Current = (T)await next(cancellationToken);
+            return true;
+        }
+    }
+
     private sealed class Invoker(FakeCluster cluster, string endpoint) : CallInvoker
     {
         public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
@@ -116,8 +128,12 @@ internal sealed class FakeCluster(PumpedScheduler pump)
             throw new NotSupportedException();
 
         public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
-            Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) =>
-            throw new NotSupportedException();
+            Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => new(
+            new Updates<TResponse>(cancelled => cluster.HandleAsync(new(endpoint, method.Name, request), cancelled)),
+            Task.FromResult(new Metadata()),
+            () => Grpc.Core.Status.DefaultSuccess,
+            () => [],
+            () => { });
 
         public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
             Method<TRequest, TResponse> method, string? host, CallOptions options) =>

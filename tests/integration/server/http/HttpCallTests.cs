@@ -83,9 +83,11 @@ public sealed partial class HttpCallTests : IAsyncLifetime
         using var request = new HttpRequestMessage(verb, $"http://{_byHttp.Http}{path}");
         request.Content = body is null ? null : new StringContent(body.ToJsonString());
         using var answer = await _http.SendAsync(request, Stop);
-        return method.IsServerStreaming
+
+        // The watched objects have finished, so their streams have one event.
+        return method.OutputType == BackupChunk.Descriptor
             ? $"{(await answer.Content.ReadAsByteArrayAsync(Stop)).Length > 10_000}"
-            : await answer.Content.ReadAsStringAsync(Stop);
+            : (await answer.Content.ReadAsStringAsync(Stop))[(method.IsServerStreaming ? "data: ".Length : 0)..];
 
         string Take(string name)
         {
@@ -108,11 +110,11 @@ public sealed partial class HttpCallTests : IAsyncLifetime
         JsonReader.Read(Encoding.UTF8.GetBytes(json), request);
         var bytes = Marshallers.Create(static (byte[] sent) => sent, static read => read);
         var call = new Method<byte[], byte[]>(
-            method.IsServerStreaming ? MethodType.ServerStreaming : MethodType.Unary,
+            method.OutputType == BackupChunk.Descriptor ? MethodType.ServerStreaming : MethodType.Unary,
             method.Service.FullName, method.Name, bytes, bytes);
         try
         {
-            if (method.IsServerStreaming)
+            if (call.Type == MethodType.ServerStreaming)
             {
                 using var stream = invoker.AsyncServerStreamingCall(
                     call, null, new CallOptions(cancellationToken: Stop), request.ToByteArray());

@@ -31,6 +31,7 @@ internal static class HttpExamples
             """),
         ("GetOutput", """{"namespace": "shop", "id": "a"}"""),
         ("CancelJobs", """{"namespace": "shop", "ids": "order/17:a", "force": true}"""),
+        ("WatchJob", """{"namespace": "shop", "id": "order/17:a"}"""),
         ("RequeueJobs", """{"namespace": "shop", "ids": ["order/17:a"]}"""),
         ("DeleteJobs", """{"namespace": "shop", "ids": ["order/17:a", "a"]}"""),
         ("OpenBatch",
@@ -39,6 +40,7 @@ internal static class HttpExamples
         ("ListBatches", """{"namespace": "shop", "page_size": 2}"""),
         ("CloseBatch", """{"namespace": "shop", "name": "news"}"""),
         ("CancelBatch", """{"namespace": "shop", "name": "news"}"""),
+        ("WatchBatch", """{"namespace": "shop", "name": "news"}"""),
         ("AcceptBatch", """{"namespace": "shop", "name": "news"}"""),
         ("StartBulkOperation", """
             {"namespace": "shop", "id": "c1", "filter": {"queue": "other"}, "cancel": {"force": true}}

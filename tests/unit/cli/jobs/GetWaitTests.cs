@@ -6,7 +6,7 @@ using Xunit;
 
 namespace Sched.Tests.Cli;
 
-/// <summary><c>job get --wait</c>: polling backs off, and the exit code reflects the job's final state.</summary>
+/// <summary><c>job get --wait</c>: the job is watched, and the exit code reflects its final state.</summary>
 public sealed class GetWaitTests
 {
     private readonly Terminal _terminal = new();
@@ -27,16 +27,38 @@ public sealed class GetWaitTests
         Assert.Contains($"state          {shown}", _terminal.Out, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task The_poll_interval_grows_to_two_seconds()
+    [Theory]
+    [InlineData("job get a -w", "GetJob WatchJob WatchJob")]
+    [InlineData("job submit --type t --id a --wait", "SubmitJob GetJob WatchJob WatchJob")]
+    public async Task A_wait_watches_the_job_instead_of_polling(string line, string methods)
     {
-        _terminal.Cluster.Serve = _ => NewJob(++_asked < 100 ? JobState.Scheduled : JobState.Succeeded);
-        Assert.Equal(0, await _terminal.RunAsync("job get a -w"));
-        var waits = _terminal.Time.Waits;
-        Assert.Equal(99, waits.Count);
-        Assert.Equal(waits.Order(), waits);
-        Assert.Equal((50, 2_000), (waits[0].TotalMilliseconds, waits[^1].TotalMilliseconds));
-        Assert.InRange(waits.Count(static wait => wait.TotalSeconds < 2), 5, 12);
+        var calls = new List<string>();
+        _terminal.Cluster.Serve = call =>
+        {
+            calls.Add(call.Method.TrimEnd('s'));
+            var submitted = new SubmitJobResponse { Id = "a", DueAt = new Timestamp() };
+            return call.Method switch
+            {
+                "SubmitJob" => submitted,
+                "SubmitJobs" => new SubmitJobsResponse { Results = { new SubmitResult { Submitted = submitted } } },
+                _ => NewJob(++_asked < 3 ? JobState.Scheduled : JobState.Dead),
+            };
+        };
+        Assert.Equal(10, await _terminal.RunAsync(line));
+        Assert.Equal(methods.Split(' '), calls);
+        Assert.Empty(_terminal.Time.Waits);
+    }
+
+    [Theory]
+    [InlineData(BatchState.Done, false, 0)]
+    [InlineData(BatchState.Done, true, 10)]
+    [InlineData(BatchState.BatchCancelled, false, 11)]
+    public async Task The_exit_code_reflects_how_a_batch_finished(BatchState state, bool hasFailed, int exitCode)
+    {
+        _terminal.Cluster.Serve = call => call.Request<GetBatchRequest>().Wait is null
+            ? new Batch { Name = "b", State = BatchState.Closed }
+            : new Batch { Name = "b", State = state, Failed = hasFailed };
+        Assert.Equal(exitCode, await _terminal.RunAsync("batch get b --wait"));
     }
 
     [Fact]

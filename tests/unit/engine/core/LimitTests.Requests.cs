@@ -67,9 +67,9 @@ public sealed partial class LimitTests
         [nameof(Limits.SnoozeMsMin)] = n => Takes(new AckItem { Kind = AckKind.AckSnooze, DelayMs = n }),
 
         // Longer results and errors are truncated, not rejected.
-        [nameof(Limits.ResultBytesMax)] = n => WorkerMapper.ItemsOf(
+        [nameof(Limits.ResultBytesMax)] = n => Sched.Server.Jobs.StoredResult.Read(WorkerMapper.ItemsOf(
             new AckBlock { Items = { new AckItem { Kind = AckKind.AckSuccess, Result = Bytes(n) } } },
-            static _ => 1)[0].Detail.Length == n,
+            static _ => 1)[0].Detail).Result.Length == n,
         [nameof(Limits.ErrorBytesMax)] = n => WorkerMapper.ItemsOf(
             new AckBlock { Items = { new AckItem { Kind = AckKind.AckFail, Error = new string('x', (int)n) } } },
             static _ => 1)[0].Detail.Length == n,

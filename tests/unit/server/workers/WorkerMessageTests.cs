@@ -44,7 +44,7 @@ public sealed class WorkerMessageTests
         var item = Assert.Single(WorkerMapper.ItemsOf(ack, static _ => null));
 
         Assert.Equal(AckType.Success, item.AckType);
-        Assert.Equal(Limits.ResultBytesMax, item.Detail.Length);
-        Assert.Equal(isCut, Encoding.UTF8.GetString(item.Detail.Span).Contains("4,096", StringComparison.Ordinal));
+        var (result, isTruncated) = Sched.Server.Jobs.StoredResult.Read(item.Detail);
+        Assert.Equal((Limits.ResultBytesMax, isCut), (result.Length, isTruncated));
     }
 }

@@ -23,6 +23,14 @@ public sealed class JobBodyTests
             StructuralComparer.Are(body with { Payload = default }, JobBody.Read(JobBody.Kept(BytesOf(large)))));
     }
 
+    [Property]
+    public void A_parent_result_round_trips_and_a_large_one_is_not_kept(JobBody body)
+    {
+        var followUp = body with { ParentResult = new byte[JobBody.KeptPayloadMax + 1] };
+        Assert.True(StructuralComparer.Are(followUp, JobBody.Read(BytesOf(followUp))));
+        Assert.Equal(BytesOf(body), JobBody.Kept(BytesOf(followUp)).ToArray());
+    }
+
     [Property(MaxTest = 20)]
     public void A_truncated_body_is_rejected(JobBody body)
     {

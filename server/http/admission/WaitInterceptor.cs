@@ -1,0 +1,178 @@
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Sched.Server.Jobs;
+using Sched.Server.Membership;
+using Sched.Server.Settings;
+using Sched.Server.Workers;
+using Sched.V1;
+
+namespace Sched.Server.Http;
+
+/// <summary>
+/// Admits long polls and watch streams: limits their number, resumes them after a leader change, and ends them when the
+/// node stops or the caller's API token is revoked. A forwarded wait is admitted on both nodes.
+/// </summary>
+internal sealed class WaitInterceptor : Interceptor
+{
+    // Longer than an election. After that this node may be cut off, and the client should try another node.
+    private static readonly TimeSpan OutageMax = TimeSpan.FromSeconds(3);
+
+    // An attempt that lasted this long had a leader, so its failure starts a new outage.
+    private static readonly TimeSpan Recovered = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan ResumeDelay = TimeSpan.FromMilliseconds(250);
+
+    private readonly TimeProvider _time;
+    private readonly NodeStatus _status;
+    private readonly OpenStreams _streams;
+    private readonly PerClientQuota _quota;
+    private readonly Lock _openLock = new();
+    private readonly HashSet<WaitScope> _open = [];
+
+    public WaitInterceptor(LocalNode node, NodeStatus status, OpenStreams streams)
+    {
+        (_time, _status, _streams) = (node.Time, status, streams);
+        _quota = new PerClientQuota(node.Settings.MaxWaiters);
+        status.StopBegan += EndAll;
+    }
+
+    public static bool IsWatch(object request) => request is WatchJobRequest or WatchBatchRequest;
+
+    public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
+        TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
+        ((request as GetJobRequest)?.Wait ?? (request as GetBatchRequest)?.Wait) is { } wait
+            ? PollAsync(wait, context, () => continuation(request, context))
+            : continuation(request, context);
+
+    public override Task ServerStreamingServerHandler<TRequest, TResponse>(
+        TRequest request,
+        IServerStreamWriter<TResponse> responseStream,
+        ServerCallContext context,
+        ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
+        IsWatch(request)
+            ? WatchAsync(responseStream, context, stream => continuation(request, stream, context))
+            : continuation(request, responseStream, context);
+
+    /// <param name="wait">The request's field, which is set to the remaining time for each attempt.</param>
+    /// <param name="context">The request.</param>
+    /// <param name="serve">Makes one attempt.</param>
+    private async Task<T> PollAsync<T>(Duration wait, ServerCallContext context, Func<Task<T>> serve)
+    {
+        var (total, startedAt) = (WaitScope.DurationOf(wait), _time.GetTimestamp());
+        T response = default!;
+        await AdmitAsync(context, async () =>
+        {
+            var leftMs = Math.Ceiling((total - _time.GetElapsedTime(startedAt)).TotalMilliseconds);
+            var left = Times.ToDuration((long)Math.Max(0, leftMs));
+            (wait.Seconds, wait.Nanos) = (left.Seconds, left.Nanos);
+            response = await serve();
+        });
+        return response;
+    }
+
+    private Task WatchAsync<T>(
+        IServerStreamWriter<T> responses, ServerCallContext context, Func<IServerStreamWriter<T>, Task> serve)
+    {
+        // The leader may fail between the final update and the end of its stream. That update must not be repeated.
+        var isComplete = false;
+        return AdmitAsync(context, () => isComplete ? Task.CompletedTask : serve(new MessageStream<T>(WriteAsync)));
+
+        async Task WriteAsync(IMessage update)
+        {
+            isComplete = WaitLoop.IsFinal(update);
+            var writing = responses.WriteAsync((T)update);
+
+            // A client that does not read cannot receive an error either.
+            using var blocked = writing.IsCompleted
+                ? default
+                : WaitScope.TokenOf(context).Register(() => Streams.Abort(context));
+            await writing;
+        }
+    }
+
+    private async Task AdmitAsync(ServerCallContext context, Func<Task> attempt)
+    {
+        var client = CallerHeaders.ClientOf(context.GetHttpContext());
+        using var scope = new WaitScope(context.CancellationToken);
+        ApiErrors.ThrowIf(_quota.TryTake(client, 1) ? null : ApiErrors.TooManyWaiters(client, _quota.PerClient));
+        try
+        {
+            Track(scope, isOpen: true);
+            context.GetHttpContext().Features.Set(scope);
+            ApiErrors.ThrowIf(_status.IsStopping ? ApiErrors.Stopping() : null);
+            using var revocation = _streams.Add(Caller.Of(context).Principal, () => scope.End(AuthErrors.Rejected()));
+
+            // Only the node that the client called resumes, because it can route the request to the next leader.
+            await (CallerHeaders.IsForwarded(context) ? attempt() : ResumeAsync(context, attempt, scope.Token));
+        }
+        catch (Exception) when (scope.Error is { } error)
+        {
+            throw error.ToException();
+        }
+        finally
+        {
+            Track(scope, isOpen: false);
+            _quota.Return(client, 1);
+        }
+    }
+
+    private async Task ResumeAsync(ServerCallContext context, Func<Task> attempt, CancellationToken token)
+    {
+        var caller = Caller.Of(context);
+        var seesContents = caller.SeesContents;
+        long? outageSince = null;
+        while (true)
+        {
+            var startedAt = _time.GetTimestamp();
+            try
+            {
+                await attempt();
+                return;
+            }
+            catch (Exception error) when (IsUnavailable(error) && !token.IsCancellationRequested)
+            {
+                if (outageSince is null || _time.GetElapsedTime(startedAt) >= Recovered)
+                {
+                    outageSince = _time.GetTimestamp();
+                }
+                else if (_time.GetElapsedTime(outageSince.Value) >= OutageMax)
+                {
+                    throw;
+                }
+            }
+
+            // Forwarding leaves redaction to the leader, but the next attempt may be served by this node.
+            caller.SeesContents = seesContents;
+            await Task.Delay(ResumeDelay, _time, token);
+        }
+    }
+
+    private static bool IsUnavailable(Exception error) =>
+        ((error as RpcException)?.StatusCode ?? ErrorTranslator.ErrorOf(error)?.Code) == StatusCode.Unavailable;
+
+    private void Track(WaitScope scope, bool isOpen)
+    {
+        lock (_openLock)
+        {
+            _ = isOpen ? _open.Add(scope) : _open.Remove(scope);
+            _status.Waiters = _open.Count;
+        }
+    }
+
+    private void EndAll()
+    {
+        WaitScope[] open;
+        lock (_openLock)
+        {
+            open = [.. _open];
+        }
+
+        // The requests continue synchronously, which must not delay the leadership transfer.
+        if (open.Length > 0)
+        {
+            _ = Task.Run(() => Array.ForEach(open, static scope => scope.End(ApiErrors.Stopping())));
+        }
+    }
+}

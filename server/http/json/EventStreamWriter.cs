@@ -1,0 +1,79 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Sched.Wire.Api.Json;
+
+namespace Sched.Server.Http;
+
+/// <summary>
+/// Sends the messages of a streaming RPC as server-sent events. An error before the first message is thrown, so that it
+/// becomes an HTTP status. A later error becomes an event named <c>error</c>.
+/// </summary>
+internal sealed class EventStreamWriter(HttpContext context, TimeProvider time) : IDisposable
+{
+    public const string ContentType = "text/event-stream";
+
+    // Well below the usual idle timeout of proxies, 60 s.
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
+
+    // Messages and keep-alive comments are written by different tasks.
+    private readonly SemaphoreSlim _writing = new(1);
+    private volatile bool _hasStarted;
+
+    /// <param name="call">Runs the RPC, and passes each message to its argument.</param>
+    public async Task RunAsync(Func<Func<IMessage, Task>, Task> call)
+    {
+        var running = call(message => SendAsync(EventOf("data: "u8, message)));
+        while (!running.IsCompleted)
+        {
+            await running.WaitAsync(KeepAliveInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!running.IsCompleted && _hasStarted)
+            {
+                await SendAsync(": keep-alive\n\n"u8.ToArray());
+            }
+        }
+
+        try
+        {
+            await running;
+        }
+        catch (RpcException error) when (_hasStarted)
+        {
+            await SendAsync(EventOf("event: error\ndata: "u8, HttpResponseWriter.ErrorOf(error)));
+        }
+    }
+
+    public void Dispose() => _writing.Dispose();
+
+    private static byte[] EventOf(ReadOnlySpan<byte> head, IMessage message)
+    {
+        // An event's data must be one line. In JSON, a line break can only be whitespace, such as in a result.
+        var json = JsonWriter.Write(message).ToArray().AsSpan();
+        json.Replace((byte)'\n', (byte)' ');
+        json.Replace((byte)'\r', (byte)' ');
+        return [.. head, .. json, .. "\n\n"u8];
+    }
+
+    private async Task SendAsync(byte[] bytes)
+    {
+        await _writing.WaitAsync(CancellationToken.None);
+        try
+        {
+            if (!_hasStarted)
+            {
+                context.Response.ContentType = ContentType;
+                context.Response.Headers.CacheControl = "no-store";
+                context.Response.Headers.XContentTypeOptions = "nosniff";
+
+                // Keeps nginx from buffering the events.
+                context.Response.Headers["X-Accel-Buffering"] = "no";
+                _hasStarted = true;
+            }
+
+            await context.Response.BodyWriter.WriteAsync(bytes, CancellationToken.None);
+        }
+        finally
+        {
+            _writing.Release();
+        }
+    }
+}

@@ -1,0 +1,102 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Sched.Server.Membership;
+using Sched.V1;
+
+namespace Sched.Server.Jobs;
+
+/// <summary>
+/// Reads a job or batch again after each notification, for one request. A read after a notification needs no barrier,
+/// because the change has been committed. A read after a timeout does, so a deposed leader cannot report that nothing
+/// has happened. Runs on the scheduler.
+/// </summary>
+internal sealed class WaitLoop(Replica node, CancellationToken token)
+{
+    // The minimum time between two updates of a stream, other than the final update. A batch may change in every entry.
+    private static readonly TimeSpan UpdateInterval = TimeSpan.FromMilliseconds(100);
+
+    // How often a quiet stream confirms that this node still leads.
+    private static readonly TimeSpan BarrierInterval = TimeSpan.FromSeconds(30);
+
+    private readonly long _startedAt = node.WaitTime.GetTimestamp();
+    private bool _needsBarrier = true;
+    private bool _hasTimedOut;
+
+    public static bool IsFinal(IMessage message) => message
+        is Job { State: > JobState.Leased } or Batch { State: BatchState.Done or BatchState.BatchCancelled };
+
+    /// <summary>Makes sure that the next read is not stale.</summary>
+    /// <exception cref="Engine.Applier.NotLeaderException">This node is no longer the leader.</exception>
+    public async Task SyncAsync()
+    {
+        if (_needsBarrier || !node.IsLeading)
+        {
+            await node.Runtime.BarrierAsync(token);
+            _needsBarrier = false;
+        }
+    }
+
+    /// <summary>Returns the first value that is done, or the current value when the time has run out.</summary>
+    /// <param name="next">Returns a task that completes at the next notification.</param>
+    /// <param name="read">Reads the value.</param>
+    /// <param name="isDone">Whether the value ends the wait.</param>
+    /// <param name="wait">The time limit, counted from the start of the request.</param>
+    public async Task<T> UntilAsync<T>(Func<Task> next, Func<Task<T>> read, Func<T, bool> isDone, TimeSpan wait)
+    {
+        while (true)
+        {
+            var notified = next();
+            await SyncAsync();
+            var value = await read();
+            var left = wait - node.WaitTime.GetElapsedTime(_startedAt);
+            if (isDone(value) || _hasTimedOut || left <= TimeSpan.Zero)
+            {
+                return value;
+            }
+
+            _needsBarrier = _hasTimedOut = !await CompletesAsync(notified, left);
+        }
+    }
+
+    /// <summary>
+    /// Sends the current value and its changes, up to a final value. Nothing is queued: after a slow write, the stream
+    /// continues with the latest value.
+    /// </summary>
+    /// <param name="subscription">The notifications.</param>
+    /// <param name="read">Reads the value.</param>
+    /// <param name="keyOf">Selects the fields whose change is worth an update.</param>
+    /// <param name="stream">Receives the updates.</param>
+    public async Task StreamAsync<T>(
+        Subscription subscription, Func<Task<T>> read, Func<T, object> keyOf, IServerStreamWriter<T> stream)
+        where T : IMessage
+    {
+        object? sent = null;
+        while (true)
+        {
+            var (changed, finished) = (subscription.NextChangeAsync(), subscription.NextFinishAsync());
+            await SyncAsync();
+            var value = await read();
+            if (keyOf(value) is var key && !key.Equals(sent))
+            {
+                sent = key;
+                await stream.WriteAsync(value, CancellationToken.None);
+            }
+
+            if (IsFinal(value))
+            {
+                return;
+            }
+
+            await CompletesAsync(finished, UpdateInterval);
+            _needsBarrier = !await CompletesAsync(changed, BarrierInterval);
+        }
+    }
+
+    private async Task<bool> CompletesAsync(Task notified, TimeSpan timeout)
+    {
+        await notified.WaitAsync(timeout, node.WaitTime, token)
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        token.ThrowIfCancellationRequested();
+        return notified.IsCompleted;
+    }
+}
