@@ -55,6 +55,7 @@ internal sealed partial class SessionTracker
         if (mustStop is not null && progress is var (percent, note))
         {
             session.Progress[token.Value] = new RunProgress(percent, note, NowMs);
+            ProgressReported?.Invoke(token);
         }
 
         return mustStop;
