@@ -1,11 +1,14 @@
 using System.Runtime.InteropServices;
 using Sched.Cli;
 using Sched.Cli.Workers;
+using Sched.Platform;
 
 if (ContainerInit.IsNeeded(args))
 {
     return ContainerInit.Run(args);
 }
+
+HostSystem.Current.UseUtf8Output();
 
 // The first Ctrl-C, SIGTERM or SIGHUP starts a graceful shutdown, the second aborts work still in progress, and the
 // third kills the process.

@@ -1,4 +1,4 @@
-# What a change must pass. All of it is in .ci/run, so it runs anywhere.
+# What a change must pass. Everything for Linux is in .ci/run, so it runs anywhere.
 name: ci
 on:
   push: {branches: [main]}
@@ -16,3 +16,17 @@ jobs:
         with: {global-json-file: global.json}
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/run
+  # The development node, the .NET packages and schedctl on the systems that run no clusters.
+  portable:
+    strategy:
+      fail-fast: false
+      matrix: {runs-on: [windows-2025, macos-15]}
+    runs-on: ${{ matrix.runs-on }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/setup-dotnet@v4
+        with: {global-json-file: global.json}
+      - run: dotnet build tests/portable --configuration Release -p:RunAnalyzers=false
+      - run: dotnet artifacts/bin/Portable/release/Sched.Tests.Portable.dll

@@ -1,27 +1,20 @@
 using System.ComponentModel;
-using System.IO.Pipes;
+using Sched.Platform;
 using Sched.Sdk;
 
 namespace Sched.Cli.Workers;
 
-/// <summary>
-/// Runs a command in its own process group. Ctrl-C at the terminal then reaches only the worker, which decides when to
-/// stop the command, and the worker's signals reach the command and all its children. .NET's <c>Process</c> class
-/// supports neither.
-/// </summary>
+/// <summary>Runs a job's command, forwards its output, and stops it together with its children.</summary>
 internal sealed class ChildProcess : IDisposable
 {
-    private const int Terminate = 15;
-    private const int Kill = 9;
-    private const int OnlyAsk = 0;
     private const int ChunkBytes = 4_096;
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan LastErrorLine = TimeSpan.FromMilliseconds(200);
 
-    private readonly AnonymousPipeServerStream _input = new(PipeDirection.Out, HandleInheritability.None);
+    private readonly IProcessTree _tree;
+    private readonly Stream _input;
     private readonly Task _reading;
     private readonly JobContext _job;
-    private readonly int _id;
 
     private ChildProcess(
         IReadOnlyList<string> command,
@@ -31,33 +24,13 @@ internal sealed class ChildProcess : IDisposable
     {
         _job = job;
         var name = rules.NamesJobs ? job.Id : null;
-        var output = new AnonymousPipeServerStream(PipeDirection.In, HandleInheritability.None);
-        var error = new AnonymousPipeServerStream(PipeDirection.In, HandleInheritability.None);
+        _tree = HostSystem.Current.Start(command, environment);
+        _input = _tree.Input;
         _reading = Task.WhenAll(
-            ReadOutputAsync(output, new OutputLines(rules.Out, name), isError: false),
-            ReadOutputAsync(error, new OutputLines(rules.Error, name), isError: true));
-        try
-        {
-            _id = PosixProcess.Spawn(
-                command,
-                environment,
-                [_input.ClientSafePipeHandle, output.ClientSafePipeHandle, error.ClientSafePipeHandle]);
-        }
-        catch
-        {
-            _input.Dispose();
-            throw;
-        }
-        finally
-        {
-            // Close this process's copies of the child's pipe ends. Otherwise the pipes would never reach EOF.
-            output.DisposeLocalCopyOfClientHandle();
-            error.DisposeLocalCopyOfClientHandle();
-        }
-
-        _input.DisposeLocalCopyOfClientHandle();
+            ReadOutputAsync(_tree.Output, new OutputLines(rules.Out, name), isError: false),
+            ReadOutputAsync(_tree.ErrorOutput, new OutputLines(rules.Error, name), isError: true));
         Ended = Task.Factory.StartNew(
-            () => PosixProcess.AwaitEnd(_id),
+            _tree.WaitForExit,
             CancellationToken.None,
             TaskCreationOptions.LongRunning | TaskCreationOptions.DenyChildAttach,
             TaskScheduler.Default);
@@ -106,19 +79,19 @@ internal sealed class ChildProcess : IDisposable
     }
 
     /// <summary>
-    /// Stops the command and its children: SIGTERM, then SIGKILL after <paramref name="grace"/>. Children must not
-    /// survive, because the job may soon run elsewhere.
+    /// Stops the command and its children: first by a request, and by force after <paramref name="grace"/>.
+    /// Children must not survive, because the job may soon run elsewhere.
     /// </summary>
     public async Task EndAsync(TimeSpan grace)
     {
         using var timeout = new CancellationTokenSource(grace);
-        PosixProcess.TrySignalGroup(_id, Terminate);
-        while (PosixProcess.TrySignalGroup(_id, OnlyAsk) && !timeout.IsCancellationRequested)
+        _tree.RequestStop();
+        while (_tree.IsRunning && !timeout.IsCancellationRequested)
         {
             await Task.Delay(Look);
         }
 
-        PosixProcess.TrySignalGroup(_id, Kill);
+        _tree.Kill();
     }
 
     /// <summary>
@@ -126,10 +99,14 @@ internal sealed class ChildProcess : IDisposable
     /// </summary>
     public Task DrainOutputAsync() => Task.WhenAny(_reading, Task.Delay(LastErrorLine));
 
-    public void Dispose() => _input.Dispose();
+    public void Dispose()
+    {
+        _input.Dispose();
+        _tree.Dispose();
+    }
 
     // Reads until all processes that hold the pipe have closed it.
-    private async Task ReadOutputAsync(AnonymousPipeServerStream from, OutputLines to, bool isError)
+    private async Task ReadOutputAsync(Stream from, OutputLines to, bool isError)
     {
         await using (from)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Sched.Cli.Schedules;
+using Sched.Platform;
 using Sched.Sdk;
 
 namespace Sched.Cli.Workers;
@@ -12,9 +13,6 @@ namespace Sched.Cli.Workers;
 internal sealed class ExecJobHandler(
     string[] command, CommandOptions rules, CancellationTokenSource worker, CancellationToken forceStop) : IDisposable
 {
-    // Exit codes above this mean that a signal killed the process: 128 + signal number.
-    private const int SignalBase = 128;
-
     // Bytes reserved for the prefix that the worker adds to the error when the job times out.
     private const int ErrorReserveBytes = 64;
     private const int WhyCharactersMax = 200;
@@ -78,10 +76,10 @@ internal sealed class ExecJobHandler(
 
         // During shutdown, a service manager such as systemd may signal the commands as well as the worker. Do not
         // count that as a job failure.
-        > SignalBase when worker.IsCancellationRequested =>
+        _ when HostSystem.Current.SignalOf(exitCode) is not null && worker.IsCancellationRequested =>
             JobResult.Release("The command was stopped by a worker shutdown."),
-        > SignalBase => JobResult.Retry(
-            Explain($"Killed by signal {exitCode - SignalBase}", tail)),
+        _ when HostSystem.Current.SignalOf(exitCode) is { } signal => JobResult.Retry(
+            Explain($"Killed by signal {signal}", tail)),
         _ => JobResult.Retry(Explain($"Exit code {exitCode}", tail)),
     };
 

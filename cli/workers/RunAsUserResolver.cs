@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using Sched.Platform;
 
 namespace Sched.Cli.Workers;
 
@@ -6,7 +6,7 @@ namespace Sched.Cli.Workers;
 /// Decides which user a job's command runs as. A non-root worker only runs commands as itself; a root worker needs a
 /// list of allowed users.
 /// </summary>
-internal static partial class RunAsUserResolver
+internal static class RunAsUserResolver
 {
     // A shell script that runs "$@" as user $0 with that user's groups and PAM login limits, as cron does. runuser is
     // used only to read the limits, because it kills its child 2 s after a stop signal. The user may write to the job's
@@ -33,13 +33,13 @@ internal static partial class RunAsUserResolver
             "This worker is root, so jobs could run any command as root. List the allowed users, such as --users "
             + "deploy,www. Or start the worker as another user: sudo -u deploy, docker run --user, or runAsUser in "
             + "Kubernetes.");
-        if (Array.Find(names, static name => name.Length == 0 || Find(name) == 0) is { } unknown)
+        if (names.Select(HostSystem.Current.WhyCannotRunAs).OfType<string>().FirstOrDefault() is { } whyNot)
         {
-            throw new UsageException($"--users: this machine has no user '{unknown}'.");
+            throw new UsageException($"--users: {whyNot}");
         }
 
         var path = Environment.GetEnvironmentVariable("PATH");
-        var missing = Array.Find(Programs, program => CommandLookup.WhyNot(program, path) is not null);
+        var missing = Array.Find(Programs, program => HostSystem.Current.WhyCannotStart(program, path) is not null);
         return missing is null || Array.TrueForAll(names, IsOwn)
             ? names
             : throw new UsageException(
@@ -69,8 +69,4 @@ internal static partial class RunAsUserResolver
     /// <summary>Wraps a command so that a root worker runs it as another user.</summary>
     public static string[] Switch(string user, IEnumerable<string> command) =>
         ["/bin/sh", "-c", Script, user, .. command];
-
-    [LibraryImport("libc", EntryPoint = "getpwnam", StringMarshalling = StringMarshalling.Utf8)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial nint Find(string name);
 }

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
-using System.IO.Pipes;
+using Sched.Platform;
 
 namespace Sched.Cli.Workers;
 
@@ -14,29 +14,10 @@ internal static class Subprocess
     [SuppressMessage("Reliability", "CA2025", Justification = "The tasks end before the pipes are disposed.")]
     public static async Task<ProcessResult> RunAsync(IReadOnlyList<string> command, ReadOnlyMemory<byte> input)
     {
-        await using var stdin = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.None);
-        await using var stdout = new AnonymousPipeServerStream(PipeDirection.In, HandleInheritability.None);
-        await using var stderr = new AnonymousPipeServerStream(PipeDirection.In, HandleInheritability.None);
-        int id;
-        try
-        {
-            id = PosixProcess.Spawn(
-                command,
-                new Dictionary<string, string>(),
-                [stdin.ClientSafePipeHandle, stdout.ClientSafePipeHandle, stderr.ClientSafePipeHandle]);
-        }
-        catch (Win32Exception error)
-        {
-            throw new UsageException($"'{command[0]}' cannot be started: {error.Message}.", error);
-        }
-        finally
-        {
-            // Close this process's copies of the child's pipe ends. Otherwise the pipes would never reach EOF.
-            stdin.DisposeLocalCopyOfClientHandle();
-            stdout.DisposeLocalCopyOfClientHandle();
-            stderr.DisposeLocalCopyOfClientHandle();
-        }
-
+        using var process = Start(command);
+        await using var stdin = process.Input;
+        await using var stdout = process.Output;
+        await using var stderr = process.ErrorOutput;
         Task<byte[]>[] outputs = [ReadAsync(stdout), ReadAsync(stderr)];
         try
         {
@@ -49,7 +30,19 @@ internal static class Subprocess
 
         await stdin.DisposeAsync();
         var written = await Task.WhenAll(outputs);
-        return new ProcessResult(PosixProcess.AwaitEnd(id), written[0], written[1]);
+        return new ProcessResult(process.WaitForExit(), written[0], written[1]);
+    }
+
+    private static IProcessTree Start(IReadOnlyList<string> command)
+    {
+        try
+        {
+            return HostSystem.Current.Start(command, new Dictionary<string, string>());
+        }
+        catch (Win32Exception error)
+        {
+            throw new UsageException($"'{command[0]}' cannot be started: {error.Message.TrimEnd('.')}.", error);
+        }
     }
 
     private static async Task<byte[]> ReadAsync(Stream from)

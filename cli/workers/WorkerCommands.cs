@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
 using Sched.Cli.Import;
+using Sched.Platform;
 using Sched.Sdk;
 
 namespace Sched.Cli.Workers;
@@ -123,7 +124,7 @@ internal sealed class WorkerCommands
         }
 
         var path = Environment.GetEnvironmentVariable("PATH");
-        if (command.Length > 0 && CommandLookup.WhyNot(command[0], path) is { } whyNot)
+        if (command.Length > 0 && HostSystem.Current.WhyCannotStart(command[0], path) is { } whyNot)
         {
             return CannotStart(context, command[0], whyNot);
         }

@@ -1,58 +1,32 @@
-using System.IO.Pipes;
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
+using Sched.Platform;
 
 namespace Sched.Store.Disk;
 
 /// <summary>
-/// Writes files durably. .NET's flush methods ignore a failed fsync, so these methods call libc directly. The caller
-/// must not retry after a <see cref="FsyncFailedException"/>.
+/// Writes files durably. .NET's flush methods ignore a failed fsync, so these methods call the system directly. The
+/// caller must not retry after a <see cref="FsyncFailedException"/>.
 /// </summary>
 public static class CheckedFile
 {
-    private const int OpenForReadingCloseOnExec = 0x80000;
-    private const int AdviceNotNeeded = 4;
-    private const int InvalidArgument = 22;
-    private const int NoSpace = 28;
-
-    // Resolve the libc functions through the main program rather than from "libc" directly, so that tests can override
-    // them with LD_PRELOAD.
-    private static readonly nint Program = NativeLibrary.GetMainProgramHandle();
-    private static readonly Sync FsyncFunction = Find<Sync>("fsync");
-    private static readonly Sync FdatasyncFunction = Find<Sync>("fdatasync");
-    private static readonly Open OpenFunction = Find<Open>("open");
-    private static readonly Advise AdviseFunction = Find<Advise>("posix_fadvise");
-
-    [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
-    private delegate int Sync(int descriptor);
-
-    [UnmanagedFunctionPointer(CallingConvention.Cdecl, SetLastError = true)]
-    private delegate int Open([MarshalAs(UnmanagedType.LPUTF8Str)] string path, int flags, int mode);
-
-    [UnmanagedFunctionPointer(CallingConvention.Cdecl)]
-    private delegate int Advise(int descriptor, long offset, long length, int advice);
-
     /// <summary>Waits until the file's bytes and its length are on the disk.</summary>
-    public static void Fsync(SafeHandle handle, string path) => Call(FsyncFunction, "fsync", handle, path);
+    public static void Fsync(SafeHandle handle, string path) => Check(HostSystem.Current.Sync(handle), "fsync", path);
 
     /// <summary>Waits until the file's bytes are on the disk, but not its timestamps.</summary>
-    public static void Fdatasync(SafeHandle handle, string path) => Call(FdatasyncFunction, "fdatasync", handle, path);
+    public static void Fdatasync(SafeHandle handle, string path) =>
+        Check(HostSystem.Current.SyncData(handle), "fdatasync", path);
 
     /// <summary>Evicts a synced file from the page cache, so that the next read comes from disk.</summary>
-    public static void Forget(SafeHandle handle) =>
-        _ = AdviseFunction((int)handle.DangerousGetHandle(), 0, 0, AdviceNotNeeded);
+    public static void Forget(SafeHandle handle) => HostSystem.Current.Evict(handle);
 
     /// <summary>Fsyncs a file or directory by path.</summary>
     public static void FsyncPath(string path)
     {
-        var descriptor = OpenFunction(path, OpenForReadingCloseOnExec, 0);
-        if (descriptor < 0)
+        using var handle = HostSystem.Current.OpenForSync(path);
+        if (handle is not null)
         {
-            throw new IOException($"Cannot open '{path}': error {Marshal.GetLastPInvokeError()}.");
+            Fsync(handle, path);
         }
-
-        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        Fsync(handle, path);
     }
 
     /// <summary>Creates or overwrites a file and waits until its bytes are on the disk.</summary>
@@ -68,14 +42,17 @@ public static class CheckedFile
     {
         var fresh = path + ".tmp";
         Write(fresh, bytes);
-        File.Move(fresh, path, overwrite: true);
+        Rename(fresh, path);
         FsyncPath(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
+
+    /// <summary>Renames a file, and replaces any file that has the new name. The caller syncs the directory.</summary>
+    public static void Rename(string from, string to) => HostSystem.Current.MoveFile(from, to);
 
     /// <summary>Renames a directory inside its parent and waits until the new name is on the disk.</summary>
     public static void RenameDirectory(string from, string to)
     {
-        Directory.Move(from, to);
+        HostSystem.Current.MoveDirectory(from, to);
         FsyncPath(Path.GetDirectoryName(Path.GetFullPath(to))!);
     }
 
@@ -83,45 +60,13 @@ public static class CheckedFile
     /// Checks that this machine reports failed writes and syncs. Call it once at startup: a node that cannot detect a
     /// failed fsync must not vote.
     /// </summary>
-    public static void SelfTest()
-    {
-        ExpectFailingFsync();
-        ExpectFailingWrite();
-    }
+    public static void SelfTest() => HostSystem.Current.CheckDiskErrorReporting();
 
-    private static void ExpectFailingFsync()
+    private static void Check(int error, string name, string path)
     {
-        using var pipe = new AnonymousPipeServerStream(PipeDirection.Out);
-        if (FsyncFunction((int)pipe.SafePipeHandle.DangerousGetHandle()) == 0
-            || Marshal.GetLastPInvokeError() != InvalidArgument)
+        if (error != 0)
         {
-            throw new IOException("fsync of a pipe must fail. It did not, so this machine hides disk errors.");
+            throw new FsyncFailedException($"{name} of '{path}' failed: error {error}.");
         }
     }
-
-    private static void ExpectFailingWrite()
-    {
-        try
-        {
-            using var full = File.OpenHandle("/dev/full", FileMode.Open, FileAccess.Write);
-            RandomAccess.Write(full, "x"u8, 0);
-        }
-        catch (IOException e) when (e.HResult == NoSpace)
-        {
-            return;
-        }
-
-        throw new IOException("A write to /dev/full must fail. It did not, so this machine hides disk errors.");
-    }
-
-    private static void Call(Sync function, string name, SafeHandle handle, string path)
-    {
-        if (function((int)handle.DangerousGetHandle()) < 0)
-        {
-            throw new FsyncFailedException($"{name} of '{path}' failed: error {Marshal.GetLastPInvokeError()}.");
-        }
-    }
-
-    private static T Find<T>(string name)
-        where T : Delegate => Marshal.GetDelegateForFunctionPointer<T>(NativeLibrary.GetExport(Program, name));
 }

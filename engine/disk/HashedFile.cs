@@ -4,7 +4,7 @@ using System.IO.Hashing;
 namespace Sched.Store.Disk;
 
 /// <summary>A file and its content hash, used to detect corruption later.</summary>
-/// <param name="Path">The path relative to a base directory, which is not stored.</param>
+/// <param name="Path">The path relative to a base directory, with forward slashes on every system.</param>
 /// <param name="Length">How many bytes the hash covers. The file may be longer: some files are appended to.</param>
 /// <param name="Hash">The XxHash3 hash of the covered bytes.</param>
 public sealed record HashedFile(string Path, long Length, ulong Hash)
@@ -18,8 +18,16 @@ public sealed record HashedFile(string Path, long Length, ulong Hash)
     public static HashedFile Measure(string directory, string path, long? length = null)
     {
         var count = length ?? new FileInfo(path).Length;
-        return new HashedFile(System.IO.Path.GetRelativePath(directory, path), count, HashOf(path, count, null));
+        return new HashedFile(RelativePath(directory, path), count, HashOf(path, count, null));
     }
+
+    /// <summary>Returns a file's path in the form of <see cref="Path"/>, so that backups are portable.</summary>
+    public static string RelativePath(string directory, string path) =>
+        System.IO.Path.GetRelativePath(directory, path).Replace(System.IO.Path.DirectorySeparatorChar, '/');
+
+    /// <summary>Whether a path from another machine could lead out of its base directory.</summary>
+    public static bool IsOutside(string path) =>
+        System.IO.Path.IsPathRooted(path) || path.Split('/', '\\').Contains("..");
 
     /// <summary>Compares the file with its hash.</summary>
     /// <param name="directory">The directory to which <see cref="Path"/> is relative.</param>

@@ -25,8 +25,7 @@ internal static class StoreDirectory
         Path.Combine(IndexTokens(directory), token.ToString());
 
     /// <summary>The path prefix of the files of a FASTER index checkpoint.</summary>
-    public static string IndexPrefix(Guid token) =>
-        Path.Combine(CheckpointsName, IndexTokensName, token.ToString()) + Path.DirectorySeparatorChar;
+    public static string IndexPrefix(Guid token) => $"{CheckpointsName}/{IndexTokensName}/{token}/";
 
     public static string SegmentName(long number) => string.Create(CultureInfo.InvariantCulture, $"{LogName}.{number}");
 

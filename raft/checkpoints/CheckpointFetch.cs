@@ -295,7 +295,7 @@ internal sealed partial class CheckpointFetch(
         foreach (var path in found.Where(path => !paths.Contains(path)))
         {
             File.Delete(path);
-            _verified.Remove(Path.GetRelativePath(Dir, path));
+            _verified.Remove(HashedFile.RelativePath(Dir, path));
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed partial class CheckpointStore
             ? file
             : file with
             {
-                Path = Path.GetRelativePath(_dataDirectory, Path.Combine(DirectoryOf(checkpoint), inDirectory)),
+                Path = HashedFile.RelativePath(_dataDirectory, Path.Combine(DirectoryOf(checkpoint), inDirectory)),
             };
     }
 

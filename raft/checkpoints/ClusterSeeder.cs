@@ -18,7 +18,7 @@ public static class ClusterSeeder
         var decoded = CheckpointManifest.Decode(manifest, "The list of files");
         HashedFile[] files = [.. parts.SelectMany(part => part.FilesOf(decoded.Of(part)))];
         var outside = Array.Find(
-            files, static file => Path.IsPathRooted(file.Path) || file.Path.Split('/').Contains(".."));
+            files, static file => HashedFile.IsOutside(file.Path));
         return outside is null
             ? files
             : throw new IOException($"'{outside.Path}' is not a checkpoint file.");

@@ -39,7 +39,7 @@ internal sealed class LogDirectory(string path) : ILogDirectory
         }
 
         // Rename only after preallocating, because recovery assumes that every log file has its full length.
-        File.Move(fresh, PathOf(name), overwrite: true);
+        CheckedFile.Rename(fresh, PathOf(name));
         CheckedFile.FsyncPath(path);
         if (_preparing.IsCompleted)
         {
@@ -90,7 +90,7 @@ internal sealed class LogDirectory(string path) : ILogDirectory
                 CheckedFile.Fsync(file, unfinished);
             }
 
-            File.Move(unfinished, spare, overwrite: true);
+            CheckedFile.Rename(unfinished, spare);
             CheckedFile.FsyncPath(Path.GetDirectoryName(spare)!);
         }
         catch (IOException)

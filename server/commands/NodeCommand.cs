@@ -8,7 +8,7 @@ namespace Sched.Server.Commands;
 /// <summary><c>schedd</c> without a subcommand: checks the settings and runs a node.</summary>
 internal static class NodeCommand
 {
-    private const string Version = "version";
+    public const string Version = "version";
 
     private const string Description = """
         Runs a node of Sched, a replicated job scheduler. To try it, run: schedd --dev

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Sched.Engine;
-using Sched.Server.Platform;
+using Sched.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
 using Sched.Server.Telemetry;
@@ -12,11 +12,13 @@ namespace Sched.Server.Commands;
 internal static class NodeRunner
 {
     private const int PortTriesMax = 5;
-    private const PosixSignal FileSizeExceeded = (PosixSignal)25;
+
+    // The smallest block that the engine allocates: one timing wheel slab.
+    private const int BlockBytesMin = 1024 * 1024;
 
     public static async Task<int> RunAsync(NodeSettings settings, RawSettings raw, CancellationToken parentEnded)
     {
-        NativeHeap.MapBlocks();
+        HostSystem.Current.ReleaseFreedBlocks(BlockBytesMin);
 
         // By default the thread pool grows by about two threads a second, too slow for a burst of requests.
         ThreadPool.SetMinThreads(32, 32);
@@ -51,10 +53,7 @@ internal static class NodeRunner
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(parentEnded);
             using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
             using var interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, Interrupt);
-
-            // By default, exceeding the file size limit (SIGXFSZ) kills the process. Ignore the signal, so that the
-            // write fails with an error instead.
-            using var limited = PosixSignalRegistration.Create(FileSizeExceeded, static signal => signal.Cancel = true);
+            using var limited = HostSystem.Current.IgnoreFileSizeSignal();
             try
             {
                 await node.StartAsync(stop.Token);
@@ -130,7 +129,7 @@ internal static class NodeRunner
     private static void Exit(NodeLog log, string why, int code)
     {
         log.Close($"{why} Exiting with code {code}.");
-        FatalExit.Now(code);
+        HostSystem.Current.ExitNow(code);
     }
 
     /// <summary>
@@ -140,12 +139,15 @@ internal static class NodeRunner
         $"schedd --dev: one node on {settings.ApiAddress}, data in {settings.DataDirectory}"
         + (settings.IsTemporary ? " (removed on exit)." : ".");
 
+    // A command that prints its standard input.
+    private static string EchoCommand => OperatingSystem.IsWindows() ? "sort" : "cat";
+
     private static string DevText(NodeSettings settings) =>
         $"""
         {DevLine(settings)}
 
           schedctl --endpoint http://{settings.ApiAddress} job submit --type hello --payload world
-          schedctl --endpoint http://{settings.ApiAddress} worker run --queue default -- cat
+          schedctl --endpoint http://{settings.ApiAddress} worker run --queue default -- {EchoCommand}
           schedctl --endpoint http://{settings.ApiAddress} cluster status
           curl http://{settings.Http}/metrics
 

@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
+using Sched.Platform;
+using Sched.Server.Settings;
 
 namespace Sched.Server.Commands;
 
@@ -17,6 +19,14 @@ internal static class ScheddCommand
         {
             var name = isSubcommand ? $"schedd {parsed.CommandResult.Command.Name}" : "schedd";
             await terminal.Error.WriteLineAsync($"schedd: {string.Join(' ', errors)} See {name} --help.");
+            return ExitCode.Usage;
+        }
+
+        if (!HostSystem.Current.SupportsProduction && !IsPortable(parsed))
+        {
+            await terminal.Error.WriteLineAsync(
+                $"schedd: {HostSystem.Current.Name} supports only development nodes. Run schedd --dev, or run this "
+                + "command on Linux.");
             return ExitCode.Usage;
         }
 
@@ -41,4 +51,9 @@ internal static class ScheddCommand
         root.Add(StoppedNodeCommand.NewLowerTerm(terminal));
         return Arguments.Parse(root, args);
     }
+
+    /// <summary>Whether a command line is supported on macOS and Windows.</summary>
+    public static bool IsPortable(ParseResult parsed) => parsed.Action is HelpAction
+        || Arguments.ValueOf(parsed, SettingKeys.Dev) is "true"
+        || Arguments.ValueOf(parsed, NodeCommand.Version) is "true";
 }

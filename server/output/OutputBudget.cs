@@ -24,7 +24,7 @@ internal sealed class OutputBudget(
         {
             return new DriveInfo(Path.GetFullPath(directory)).TotalSize / DiskParts;
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or ArgumentException)
         {
             // The disk size is unknown, so apply no size limit. Output is still deleted when free space runs low.
             return long.MaxValue;

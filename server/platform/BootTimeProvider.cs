@@ -1,4 +1,4 @@
-using System.Runtime.InteropServices;
+using Sched.Platform;
 
 namespace Sched.Server.Platform;
 
@@ -6,9 +6,8 @@ namespace Sched.Server.Platform;
 /// A monotonic clock that keeps running while the machine is suspended, used for leases and due times. The wall clock
 /// and timers are the system's.
 /// </summary>
-internal sealed partial class BootTimeProvider : TimeProvider
+internal sealed class BootTimeProvider : TimeProvider
 {
-    private const int BootTime = 7;
     private const long NanosecondsPerSecond = 1_000_000_000;
 
     /// <summary>An offset added to the wall clock. Only tests/hooks sets it.</summary>
@@ -22,22 +21,5 @@ internal sealed partial class BootTimeProvider : TimeProvider
 
     public override long TimestampFrequency => NanosecondsPerSecond;
 
-    public override long GetTimestamp()
-    {
-        var result = ClockGetTime(BootTime, out var time);
-        return result == 0
-            ? (time.Seconds * NanosecondsPerSecond) + time.Nanoseconds + UptimeOffsetNs
-            : throw new InvalidOperationException("This system has no CLOCK_BOOTTIME.");
-    }
-
-    [LibraryImport("libc", EntryPoint = "clock_gettime")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int ClockGetTime(int clock, out TimeSpec time);
-
-    [StructLayout(LayoutKind.Sequential)]
-    private struct TimeSpec
-    {
-        public long Seconds;
-        public long Nanoseconds;
-    }
+    public override long GetTimestamp() => HostSystem.Current.ReadBootClockNs() + UptimeOffsetNs;
 }

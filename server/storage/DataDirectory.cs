@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
+using Sched.Platform;
 using Sched.Server.Settings;
 using Sched.Store.Disk;
 using Sched.Wire.Format;
@@ -17,7 +18,6 @@ internal sealed class DataDirectory : IDisposable
     public const string BackupMarkerName = "last-backup";
 
     private const string LockName = "lock";
-    private const int WouldBlock = 11;
     private const string Unfinished = "The restore of a backup into this directory was interrupted. Run the "
         + "restore again.";
 
@@ -277,7 +277,7 @@ internal sealed class DataDirectory : IDisposable
             var path = System.IO.Path.Combine(directory, LockName);
             return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException e) when (e.HResult == WouldBlock)
+        catch (IOException e) when (HostSystem.Current.IsLockConflict(e))
         {
             throw new DataDirectoryException(
                 $"The data directory '{directory}' is in use by another process. Give each node "

@@ -90,8 +90,9 @@ internal sealed class DiskProbe : IDisposable
         {
             return new DriveInfo(Path.GetFullPath(_directory)).AvailableFreeSpace;
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or ArgumentException)
         {
+            // DriveInfo rejects the path of a Windows network share.
             return null;
         }
     }

@@ -97,7 +97,7 @@ internal sealed class StoreCheckpointPart(
     public IReadOnlyList<HashedFile> FilesOf(PartManifest manifest) =>
     [
         .. StoreCheckpoint.FromBytes(manifest.State.Span).Files.Select(
-            static file => file with { Path = Path.Combine(DirectoryName, file.Path) }),
+            static file => file with { Path = $"{DirectoryName}/{file.Path}" }),
     ];
 
     public void Close()

@@ -1,9 +1,9 @@
-using System.Runtime.InteropServices;
+using Sched.Platform;
 
 namespace Sched.Cli.Import;
 
 /// <summary>File operations for a crontab, which may be a symbolic link.</summary>
-internal static partial class CrontabFile
+internal static class CrontabFile
 {
     /// <summary>Replaces the content atomically. For a symlink, replaces the target and keeps the link.</summary>
     public static void Replace(string path, byte[] content)
@@ -29,13 +29,6 @@ internal static partial class CrontabFile
     public static bool HasChangedSince(string path, DateTimeOffset time) =>
         File.GetLastWriteTimeUtc(path) > time || File.GetLastWriteTimeUtc(TargetOf(path)) > time;
 
-    // Uses realpath, because File.ResolveLinkTarget resolves '..' lexically, which is wrong under a symlinked
-    // directory.
-    private static string TargetOf(string path) => new FileInfo(path).LinkTarget is null
-        ? path
-        : RealPath(path, 0) ?? throw new IOException($"{path}: {Marshal.GetLastPInvokeErrorMessage()}");
-
-    [LibraryImport("libc", EntryPoint = "realpath", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial string? RealPath(string path, nint buffer);
+    private static string TargetOf(string path) =>
+        new FileInfo(path).LinkTarget is null ? path : HostSystem.Current.ResolveLink(path);
 }

@@ -125,7 +125,7 @@ public sealed record StoreCheckpoint
     // The checkpoint's metadata may come from another node, so guard against path traversal.
     private static void CheckName(string name)
     {
-        if (Path.IsPathRooted(name) || name.Split('/').Contains(".."))
+        if (HashedFile.IsOutside(name))
         {
             throw new StoreFailedException(
                 $"The store's checkpoint references a file outside its directory: '{name}'.");

@@ -110,6 +110,18 @@ public sealed partial class PackageTests(ExternalProjectDir outside, ITestOutput
             named, name => FileSystemName.MatchesSimpleExpression(name, library, ignoreCase: false)));
     }
 
+    [Fact]
+    public async Task The_package_has_the_libraries_of_schedd_for_every_system()
+    {
+        await using var package = await ZipFile.OpenReadAsync(
+            Assert.Single(Directory.GetFiles(outside.Feed, "Sched.Hosting.*.nupkg")), Cancelled);
+        var built = Path.GetDirectoryName(Checkout.Built("Server", "schedd.dll"))!;
+
+        Assert.All(
+            Directory.GetFiles(built, "*.dll", SearchOption.AllDirectories),
+            file => Assert.NotNull(package.GetEntry($"tools/schedd/{Path.GetRelativePath(built, file)}")));
+    }
+
     private static Task<string> ReadAsync(string path) =>
         File.ReadAllTextAsync(Path.Combine(Checkout.Root, path), Cancelled);
 

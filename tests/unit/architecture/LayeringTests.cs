@@ -12,12 +12,13 @@ public sealed class LayeringTests
     private static readonly Dictionary<string, string[]> Arrows = new()
     {
         ["wire/shared"] = [],
-        ["wheel"] = ["wire/shared"],
+        ["platform"] = [],
+        ["wheel"] = ["platform", "wire/shared"],
         ["engine/core"] = ["wheel", "wire/shared"],
         ["wire/format"] = ["engine/core"],
         ["wire/api"] = ["wire/shared"],
         ["engine/calendar"] = ["wire/shared"],
-        ["engine/disk"] = [],
+        ["engine/disk"] = ["platform"],
         ["engine/store"] = ["engine/core", "engine/disk", "wire/format", "wire/shared"],
         ["engine/applier"] = ["engine/core", "wire/format", "wire/shared"],
         ["engine/leader"] = ["engine/applier", "engine/core", "wire/format", "wire/shared"],
@@ -25,7 +26,8 @@ public sealed class LayeringTests
         ["server"] =
         [
             "clients/dashboard", "clients/dotnet/sdk", "engine/applier", "engine/calendar", "engine/core",
-            "engine/disk", "engine/leader", "engine/store", "raft", "wire/api", "wire/format", "wire/shared",
+            "engine/disk", "engine/leader", "engine/store", "platform", "raft", "wire/api", "wire/format",
+            "wire/shared",
         ],
         ["clients/dotnet/sdk"] = ["wire/api", "wire/shared"],
         ["clients/dashboard"] = ["clients/dotnet/sdk", "wire/api", "wire/shared"],
@@ -39,7 +41,7 @@ public sealed class LayeringTests
             "clients/dotnet/hosting", "clients/dotnet/sdk", "engine/applier", "engine/calendar", "engine/core",
             "engine/leader", "engine/store", "raft", "server", "wire/api",
         ],
-        ["cli"] = ["clients/dotnet/sdk", "engine/calendar", "wire/api", "wire/shared"],
+        ["cli"] = ["clients/dotnet/sdk", "engine/calendar", "platform", "wire/api", "wire/shared"],
         ["jepsen-style"] = ["clients/dotnet/sdk", "tests/nodes", "wire/api"],
     };
 

@@ -1,4 +1,5 @@
 using System.Collections;
+using Sched.Server.Commands;
 using Sched.Server.Settings;
 using Sched.Tests.Wording;
 using Xunit;
@@ -30,6 +31,17 @@ public sealed class ScheddCommandTests
         Assert.StartsWith("schedd: ", error, StringComparison.Ordinal);
         Assert.DoesNotContain(Secret, error, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("--dev --data-dir d", true)]
+    [InlineData("restore f --dev", true)]
+    [InlineData("--version", true)]
+    [InlineData("setup --help", true)]
+    [InlineData("--name n1 --data-dir d", false)]
+    [InlineData("restore f --data-dir d", false)]
+    [InlineData("setup", false)]
+    public void Only_development_commands_are_portable(string line, bool isPortable) =>
+        Assert.Equal(isPortable, ScheddCommand.IsPortable(ScheddArguments.Parse(line.Split(' '))));
 
     [Fact]
     public void A_response_file_is_not_read()

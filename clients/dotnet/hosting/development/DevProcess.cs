@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace Sched.Hosting;
 
@@ -16,12 +17,9 @@ internal static class DevProcess
     private static readonly string PathFile = Path.Combine(AppContext.BaseDirectory, "schedd.path");
 
     /// <summary>Why this application cannot start a node; null if it can.</summary>
-    public static string? WhyNone() =>
-        !File.Exists(PathFile)
-            ? "A published application does not start a node. Set Sched:Endpoints to your cluster's nodes."
-        : OperatingSystem.IsLinux() ? null
-        : "It runs on Linux only. Start it in WSL or in a container: dotnet " + File.ReadAllText(PathFile).Trim()
-            + " --dev";
+    public static string? WhyNone() => File.Exists(PathFile)
+        ? null
+        : "A published application does not start a node. Set Sched:Endpoints to your cluster's nodes.";
 
     /// <summary>The data directory of the node on this port.</summary>
     public static string DirectoryOf(int port) => Path.Combine(
@@ -85,13 +83,18 @@ internal static class DevProcess
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardOutputEncoding = Encoding.UTF8,
+            StandardErrorEncoding = Encoding.UTF8,
         };
 
         // Do not pass these variables to the node: debuggers and 'dotnet watch' use them to inject code, and
         // the node would export telemetry under the application's service name.
         string[] meantForUs = ["DOTNET_", "ASPNETCORE_", "CORECLR_", "OTEL_"];
-        foreach (var name in start.Environment.Keys.Where(name =>
-            meantForUs.Any(name.StartsWith) && !name.StartsWith("DOTNET_ROOT", StringComparison.Ordinal)).ToArray())
+
+        // These variables describe the machine. Emulators such as Wine need the second one.
+        string[] kept = ["DOTNET_ROOT", "DOTNET_EnableWriteXorExecute"];
+        foreach (var name in start.Environment.Keys
+            .Where(name => meantForUs.Any(name.StartsWith) && !kept.Any(name.StartsWith)).ToArray())
         {
             start.Environment.Remove(name);
         }
@@ -103,8 +106,8 @@ internal static class DevProcess
     // Falls back to PATH if it is not there, as in a self-contained application.
     private static string FindDotnet()
     {
-        var dotnet = Path.GetFullPath(
-            Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet"));
-        return File.Exists(dotnet) ? dotnet : "dotnet";
+        var name = OperatingSystem.IsWindows() ? "dotnet.exe" : "dotnet";
+        var dotnet = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", name));
+        return File.Exists(dotnet) ? dotnet : name;
     }
 }

@@ -4,11 +4,13 @@ using Google.Protobuf;
 using Sched.Cli;
 using Sched.Cli.Schedules;
 using Sched.Cli.Workers;
+using Sched.Platform;
 using Sched.Sdk;
 using Sched.Tests.Fakes;
 using Sched.Tests.Wording;
 using Sched.V1;
 using Xunit;
+
 using Kind = Sched.V1.WorkerMessage.KindOneofCase;
 
 namespace Sched.Tests.Cli;
@@ -320,13 +322,13 @@ public sealed class WorkerRunTests : IDisposable
     public void A_command_is_looked_up_as_a_shell_would()
     {
         var path = Environment.GetEnvironmentVariable("PATH");
-        Assert.Null(CommandLookup.WhyNot("sh", path));
-        Assert.Null(CommandLookup.WhyNot("/bin/sh", null));
-        MessageAssert.Mentions(CommandLookup.WhyNot("no-such-command", path), "PATH");
+        Assert.Null(HostSystem.Current.WhyCannotStart("sh", path));
+        Assert.Null(HostSystem.Current.WhyCannotStart("/bin/sh", null));
+        MessageAssert.Mentions(HostSystem.Current.WhyCannotStart("no-such-command", path), "PATH");
         var file = Path.GetTempFileName();
         try
         {
-            MessageAssert.Mentions(CommandLookup.WhyNot(file, path), "chmod +x");
+            MessageAssert.Mentions(HostSystem.Current.WhyCannotStart(file, path), "chmod +x");
         }
         finally
         {

@@ -2,19 +2,19 @@ using System.Collections;
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 
-namespace Sched.Cli.Workers;
+namespace Sched.Platform;
 
 /// <summary>POSIX calls that start, await and signal processes. They are the same on Linux and macOS.</summary>
-internal static unsafe partial class PosixProcess
+public static unsafe partial class PosixProcess
 {
+    /// <summary>The exit code of a process killed by a signal is this number plus the signal's.</summary>
+    internal const int SignalBase = 128;
+
     private const string Library = "libc";
     private const int BrokenPipe = 13;
     private const int Interrupted = 4;
     private const int AnyChild = -1;
     private const short SetDefaultSignals = 0x04;
-
-    // The exit code of a process killed by a signal is 128 + signal number.
-    private const int SignalBase = 128;
     private const int SignalMask = 0x7f;
 
     // Buffer size for the opaque C structs. The largest known struct (in glibc) is 336 bytes.
@@ -105,51 +105,39 @@ internal static unsafe partial class PosixProcess
     }
 
     [LibraryImport(Library, EntryPoint = "posix_spawnp", StringMarshalling = StringMarshalling.Utf8)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int Spawn(
         out int process, string file, byte* actions, byte* attributes, string?[] arguments, string?[] environment);
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_init")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int InitActions(byte* actions);
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_adddup2")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int AddDuplicate(byte* actions, int from, int to);
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_destroy")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int DestroyActions(byte* actions);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_init")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int InitAttributes(byte* attributes);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_setflags")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int SetFlags(byte* attributes, short flags);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_setsigdefault")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int SetDefaults(byte* attributes, byte* signals);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_destroy")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int DestroyAttributes(byte* attributes);
 
     [LibraryImport(Library, EntryPoint = "sigemptyset")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int EmptySet(byte* signals);
 
     [LibraryImport(Library, EntryPoint = "sigaddset")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int AddToSet(byte* signals, int signal);
 
     [LibraryImport(Library, EntryPoint = "waitpid", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int WaitPid(int process, out int status, int options);
 
     [LibraryImport(Library, EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
     private static partial int SendSignal(int process, int signal);
 }
