@@ -169,7 +169,7 @@ publish: sdk ## Publish ReadyToRun programs: DIR=artifacts/sched
 	done
 	@cp deploy/*.service "$(DIR)"
 
-nuget: build ## Write the NuGet packages to artifacts/packages.
+nuget: build ## Write the NuGet packages and .NET tools to artifacts/packages.
 	@dotnet pack $(SOLUTION) --configuration Release --no-build --output artifacts/packages --verbosity quiet
 
 # The same commit gives the same bytes everywhere: no path of this machine is in the programs, and all files have the
@@ -197,7 +197,7 @@ test-clients: build
 
 # Update the PublicAPI.*.txt baselines.
 public-api: restore
-	@for project in sdk/Sdk hosting/Hosting testing/Testing; do \
+	@for project in sdk/Sdk hosting/Hosting testing/Testing aspire/Aspire; do \
 	  dotnet format analyzers clients/dotnet/$$project.csproj --no-restore --severity warn --diagnostics RS0016 RS0017 || exit 1; \
 	done
 

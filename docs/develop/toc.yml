@@ -46,6 +46,8 @@
       href: outbox.md
     - name: Testing jobs
       href: testing-jobs.md
+    - name: Windows, macOS and Aspire
+      href: platforms.md
 - name: Migrate
   expanded: true
   items:

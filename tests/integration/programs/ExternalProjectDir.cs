@@ -10,6 +10,8 @@ namespace Sched.Tests.Integration.Programs;
 [CollectionDefinition(nameof(ExternalProjectDir))]
 public sealed class ExternalProjectDir : IAsyncLifetime, ICollectionFixture<ExternalProjectDir>
 {
+    private const string DefaultSdk = "Microsoft.NET.Sdk";
+
     // A Native AOT build takes a minute on a busy machine.
     private static readonly TimeSpan BuildTimeout = TimeSpan.FromMinutes(10);
 
@@ -42,8 +44,8 @@ public sealed class ExternalProjectDir : IAsyncLifetime, ICollectionFixture<Exte
     }
 
     /// <summary>The project file for an executable or a library.</summary>
-    internal static string Project(string properties, string items) => $"""
-        <Project Sdk="Microsoft.NET.Sdk">
+    internal static string Project(string properties, string items, string sdk = DefaultSdk) => $"""
+        <Project Sdk="{sdk}">
           <PropertyGroup>
             <TargetFramework>net10.0</TargetFramework>
             <Nullable>enable</Nullable>
@@ -57,8 +59,8 @@ public sealed class ExternalProjectDir : IAsyncLifetime, ICollectionFixture<Exte
     /// <summary>
     /// Restores additional packages into the local cache for the test projects. Skips the test if there is no network.
     /// </summary>
-    internal static Task RequireAsync(string properties, string items = "") =>
-        RequireAsync(["restore"], Project(properties, items));
+    internal static Task RequireAsync(string properties, string items = "", string sdk = DefaultSdk) =>
+        RequireAsync(["restore"], Project(properties, items, sdk));
 
     /// <summary>Restores the packages used by a .NET SDK template into the local cache.</summary>
     internal static Task RequireTemplateAsync(string template) => RequireAsync(["new", template, "--output", "a"]);

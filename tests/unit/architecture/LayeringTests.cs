@@ -36,6 +36,7 @@ public sealed class LayeringTests
             "clients/dotnet/generator", "clients/dotnet/sdk", "server", "wire/api", "wire/shared",
         ],
         ["clients/dotnet/generator"] = [],
+        ["clients/dotnet/aspire"] = ["clients/dotnet/hosting"],
         ["clients/dotnet/testing"] =
         [
             "clients/dotnet/hosting", "clients/dotnet/sdk", "engine/applier", "engine/calendar", "engine/core",
@@ -49,6 +50,7 @@ public sealed class LayeringTests
     // only because its package embeds a node.
     private static readonly Dictionary<string, string[]> Libraries = new()
     {
+        ["Aspire.Hosting"] = ["clients/dotnet/aspire"],
         ["BenchmarkDotNet"] = [],
         ["Cronos"] = [],
         ["Deque.AxeCore.Playwright"] = [],
@@ -77,7 +79,7 @@ public sealed class LayeringTests
         ["Microsoft.CodeAnalysis.CSharp"] = ["clients/dotnet/generator"],
         ["Microsoft.CodeAnalysis.PublicApiAnalyzers"] =
         [
-            "clients/dotnet/hosting", "clients/dotnet/sdk", "clients/dotnet/testing",
+            "clients/dotnet/aspire", "clients/dotnet/hosting", "clients/dotnet/sdk", "clients/dotnet/testing",
         ],
         ["Microsoft.Data.Sqlite"] = [],
         ["Microsoft.EntityFrameworkCore.Sqlite"] = [],
@@ -91,6 +93,7 @@ public sealed class LayeringTests
         ["Microsoft.SqlServer.TransactSql.ScriptDom"] = [],
         ["MiniProfiler.Shared"] = [],
         ["MySqlConnector"] = [],
+        ["Nerdbank.MessagePack"] = ["clients/dotnet/aspire"],
         ["NodaTime"] = ["clients/dotnet/testing", "engine/calendar"],
         ["Npgsql"] = [],
         ["OpenTelemetry"] = ["server"],
