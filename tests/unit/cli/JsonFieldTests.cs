@@ -30,6 +30,8 @@ public sealed class JsonFieldTests
     [InlineData("job log a")]
     [InlineData("job list")]
     [InlineData("job cancel a b")]
+    [InlineData("job cancel --unique k")]
+    [InlineData("job set k -t t")]
     [InlineData("job requeue a b")]
     [InlineData("job reschedule a b --due +0s")]
     [InlineData("job move a b --to q")]
@@ -105,6 +107,7 @@ public sealed class JsonFieldTests
                 new CancelResult { Error = new ItemError { Code = 5, Reason = "JOB_NOT_FOUND" } },
             },
         },
+        "CancelByKey" => new CancelByKeyResponse { Jobs = { new CancelledJob { Id = "a" } } },
         "CountJobs" => new CountJobsResponse
         {
             States = { new StateCount { State = JobState.Dead, Count = 1 } },

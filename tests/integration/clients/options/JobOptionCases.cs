@@ -57,6 +57,8 @@ internal static class JobOptionCases
         new("unique.on_conflict", """{"unique": {"key": "c", "on_conflict": "RETURN_EXISTING"}}""",
             "--unique c --unique-conflict return-existing",
             job => job with { Unique = new() { Key = "c", OnConflict = UniqueConflict.ReturnExisting } }),
+        new("unique.version", """{"unique": {"key": "d", "on_conflict": "LATEST", "version": 7}}""", null,
+            job => job with { Unique = new() { Key = "d", OnConflict = UniqueConflict.Latest, Version = 7 } }),
         new("runbook", """{"runbook": "wiki/job"}""", "--runbook wiki/job", job => job with { Runbook = "wiki/job" }),
         new("batch", """{"batch": "open", "id": "member"}""", "--batch open --id member",
             job => job with { Batch = Batch, Id = "member" }),

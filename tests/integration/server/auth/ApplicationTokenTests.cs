@@ -65,6 +65,32 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
         await shop.StopAsync(Stop);
     }
 
+    [Fact]
+    public async Task An_application_changes_only_its_own_jobs_and_has_its_own_versions()
+    {
+        using var owner = cluster.Connect(await cluster.TokenAsync("key-owner", V1.Role.App));
+        using var other = cluster.Connect(await cluster.TokenAsync("key-other", V1.Role.Submit));
+        using var operate = cluster.Connect(await cluster.TokenAsync("key-operator", V1.Role.Operate));
+        var job = new JobRequest { Type = "remind", Queue = "reminders", Delay = TimeSpan.FromDays(1) };
+        await other.CancelByKeyAsync("k", long.MaxValue, Stop);
+
+        var first = await owner.SetAsync("k", job, version: 1, Stop);
+        Assert.Equal(JobState.Scheduled, first.State);
+        await owner.RescheduleAsync(first.Id, TimeSpan.FromDays(2), cancellationToken: Stop);
+
+        await RejectedAsync(ErrorReasons.PermissionDenied, other.SetAsync("k", job, Stop));
+        await RejectedAsync(ErrorReasons.PermissionDenied, other.CancelByKeyAsync("k", Stop));
+        await RejectedAsync(
+            ErrorReasons.JobNotFound, other.RescheduleAsync(first.Id, TimeSpan.Zero, cancellationToken: Stop));
+        Assert.Equal(first.Id, Assert.Single((await owner.CancelByKeyAsync("k", version: 2, Stop)).Jobs).Id);
+
+        var second = await owner.SetAsync("k", job, version: 3, Stop);
+        Assert.Equal(second.Id, Assert.Single((await operate.CancelByKeyAsync("k", Stop)).Jobs).Id);
+
+        static async Task RejectedAsync(string reason, Task call) =>
+            Assert.Equal(reason, (await Assert.ThrowsAsync<SchedException>(() => call)).Reason);
+    }
+
     [Job(Queue = "greetings")]
     private sealed record Greeting(string Name);
 

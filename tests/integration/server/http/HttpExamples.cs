@@ -34,6 +34,11 @@ internal static class HttpExamples
         ("WatchJob", """{"namespace": "shop", "id": "order/17:a"}"""),
         ("RequeueJobs", """{"namespace": "shop", "ids": ["order/17:a"]}"""),
         ("DeleteJobs", """{"namespace": "shop", "ids": ["order/17:a", "a"]}"""),
+        ("SetJob", """
+            {"namespace": "shop", "key": "user/7:ü ?#%2F", "version": 2,
+             "job": {"id": "remind", "type": "t", "due": "2031-07-01T06:00:00Z"}}
+            """),
+        ("CancelByKey", """{"namespace": "shop", "key": "user/7:ü ?#%2F", "version": 3}"""),
         ("OpenBatch",
             """{"namespace": "shop", "name": "news", "on_success": "report", "on_finish": {"type": "end"}}"""),
         ("GetBatch", """{"namespace": "shop", "name": "news"}"""),

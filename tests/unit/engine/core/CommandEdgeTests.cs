@@ -56,6 +56,14 @@ public sealed class CommandEdgeTests
                 DueIsDelay = true,
                 Spec = Job.Spec with { Policy = Policy with { Delays = new RetryDelays(5) } },
             }]),
+        ["set"] = new SubmitJobs(
+            "default", ["q"],
+            [Job with { Spec = Job.Spec with { Unique = Job.Spec.Unique! with { Version = 5, Owner = 7 } } }]),
+        ["cancel by key"] = new CancelByKey("default", "u"u8.ToArray()) { Version = 5, Owner = 7 },
+        ["delete schedule"] = new ChangeSchedules("default", ["s"u8.ToArray()], ScheduleChange.Delete)
+        {
+            Versions = [5],
+        },
         ["follow-up"] = new SubmitJobs(
             "default", ["q"], [new NewJob { Follows = new FollowUp(2, 1, FollowUpKind.OnDead) }]),
         ["run by hand"] = new SubmitJobs(

@@ -81,6 +81,16 @@ public sealed partial class LimitTests
             cluster.Apply(new AdvanceTime(cluster.ClockMs));
             return cluster.ListScheduleChanges().Count == 1;
         }),
+        [nameof(Limits.VersionKeptMs)] = n => InGroup(cluster =>
+        {
+            var cancel = new CancelByKey("default", "k"u8.ToArray()) { Version = 1 };
+            cluster.Apply(cancel);
+            cluster.ClockMs += n - 1;
+            return cluster.Apply(cancel).Code == ResultCode.Superseded;
+        }),
+        [nameof(Limits.VersionBytes)] = n => InGroup(cluster => ResultCode.PayloadQuota == cluster.Apply(
+            new PutNamespace("default", null) { Limits = new NamespaceLimits(PayloadBytes: n - 1) },
+            new CancelByKey("default", "k"u8.ToArray()) { Version = 1 }).Code),
         [nameof(Limits.ChangesPerSchedule)] = n => InGroup(cluster =>
         {
             for (var i = 1; i <= n; i++)

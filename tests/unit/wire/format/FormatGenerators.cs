@@ -60,11 +60,15 @@ public static class FormatGenerators
 
     private static readonly Gen<JobRef[]> Jobs = Gen.ArrayOf(Bytes.Select(id => new JobRef(id)));
 
+    private static readonly Gen<long> LongOrZero = Gen.OneOf(Gen.Constant(0L), Long);
+
     private static readonly Gen<UniqueRule> Unique =
         from key in Bytes
         from scope in Gen.Elements(Enum.GetValues<UniqueScope>())
         from conflict in Gen.Elements(Enum.GetValues<UniqueConflict>())
-        select new UniqueRule(key, scope, conflict);
+        from version in LongOrZero
+        from owner in LongOrZero
+        select new UniqueRule(key, scope, conflict) { Version = version, Owner = owner };
 
     private static readonly Gen<FollowUp> Followed =
         from seq in Long
@@ -168,6 +172,7 @@ public static class FormatGenerators
             from definition in Bytes
             from isPaused in Bool
             from afterMs in Gen.OneOf(Gen.Constant<long?>(null), Long.Select(ms => (long?)ms))
+            from version in LongOrZero
             select new ScheduleSpec
             {
                 Name = name,
@@ -177,6 +182,8 @@ public static class FormatGenerators
                 Definition = definition,
                 IsPaused = isPaused,
                 BackfillAfterMs = afterMs,
+                Version = version,
+                VersionOwner = version == 0 ? 0 : revision,
             })
         select (Command)new PutSchedules(space, [queue], schedules) { Call = call };
 
@@ -262,13 +269,23 @@ public static class FormatGenerators
         from space in Text from jobs in Jobs from accepts in Bool
             select (Command)new RequeueJobs(space, jobs, accepts),
         from space in Text from jobs in Jobs from due in Long from isDelay in Bool from accepts in Bool
-            select (Command)new RescheduleJobs(space, jobs, due, isDelay, accepts),
+            from isByOwner in Bool
+            select (Command)new RescheduleJobs(space, jobs, due, isDelay, accepts) { IsByOwner = isByOwner },
+        from space in Text from key in Bytes from version in Long from owner in Long
+            select (Command)new CancelByKey(space, key) { Version = version, Owner = owner },
         from space in Text from jobs in Jobs from queue in Text
             select (Command)new MoveJobs(space, jobs, queue),
         PutSchedules,
         from space in Text from call in Long from names in Gen.ArrayOf(Bytes)
             from change in Gen.Elements(Enum.GetValues<ScheduleChange>())
-            select (Command)new ChangeSchedules(space, names, change) { Call = call, Note = space },
+            from versions in Gen.OneOf(Gen.Constant<long[]>([]), Gen.ArrayOf(Long, names.Length))
+            select (Command)new ChangeSchedules(space, names, change)
+            {
+                Call = call,
+                Note = space,
+                Versions = versions,
+                VersionOwner = versions.Length == 0 ? 0 : ~call,
+            },
         Gen.ArrayOf(Step).SelectMany(_ => Int, (steps, zones) => (Command)new PlanOccurrences(steps) { Zones = zones }),
         from version in Text from data in Bytes from length in Gen.Choose(0, int.MaxValue) from start in Int
             from hash in ULong

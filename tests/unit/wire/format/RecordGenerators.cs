@@ -61,7 +61,8 @@ public static class RecordGenerators
         from key in Bytes
         from scope in Gen.Elements(Enum.GetValues<UniqueScope>())
         from conflict in Gen.Elements(Enum.GetValues<UniqueConflict>())
-        select (UniqueRule?)new UniqueRule(key, scope, conflict));
+        from version in Long
+        select (UniqueRule?)new UniqueRule(key, scope, conflict) { Version = version, Owner = ~version });
 
     private static readonly Gen<OccurrenceRef?> Occurrence = Gen.OneOf(
         Gen.Constant<OccurrenceRef?>(null),

@@ -24,6 +24,7 @@ internal sealed class CommandGenerator
     private readonly LeaseCommands _leases;
     private readonly ScheduleCommands _schedules;
     private readonly BatchCommands _batches;
+    private readonly KeyCommands? _keys;
     private readonly bool _isAboutBatches;
     private readonly int _queues;
     private readonly int _pace;
@@ -37,6 +38,7 @@ internal sealed class CommandGenerator
         _schedules = new ScheduleCommands(_random, state, _specs);
         _batches = new BatchCommands(_random, state, _specs);
         _isAboutBatches = IsAboutBatches(seed);
+        _keys = seed % 3 == 1 ? new KeyCommands(new Random(~seed)) : null;
         _queues = _random.Next(1, 5);
         _pace = _random.Next(3);
     }
@@ -66,7 +68,9 @@ internal sealed class CommandGenerator
     };
 
     public Command[] Next(long clockMs) =>
-        [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => NextCommand(Math.Max(clockMs, _state.ClockMs)))];
+        [.. Enumerable.Range(0, _random.Next(1, 6)).Select(_ => NextVaried(Math.Max(clockMs, _state.ClockMs)))];
+
+    private Command NextVaried(long clockMs) => _keys?.Vary(NextCommand(clockMs), clockMs) ?? NextCommand(clockMs);
 
     private Command NextCommand(long clockMs) => _random.Next(1_000) switch
     {

@@ -12,6 +12,7 @@ internal static class CommandText
         SubmitBlock submit => $"together, {Of(submit.Split())}",
         CancelJobs cancel =>
             $"cancel{(cancel.Force ? " by force" : "")}: {Join(cancel.Jobs.Select(job => Text(job.Id)))}",
+        CancelByKey cancel => $"cancel key '{Text(cancel.Key)}', version {cancel.Version} of {cancel.Owner}",
         OpenSession open => $"open session on {open.Namespace}: {Join(open.Queues)}",
         ExpireSession expire => $"expire session {expire.Session}{(expire.IsStartUnknown ? ", unheard" : "")}, "
             + $"started: {Join(expire.Started)}",
@@ -35,6 +36,7 @@ internal static class CommandText
         + $"{job.Spec.Body.Length} bytes, {job.Spec.Policy?.ToString() ?? "plain"}, key '{Text(job.Spec.Key)}'"
         + (job.Spec.StartDeadlineMs > 0 ? $", to start within {job.Spec.StartDeadlineMs}" : "")
         + (job.Spec.Unique is { } unique ? $", unique '{Text(unique.Key)}' {unique.Scope} {unique.OnConflict}" : "")
+        + (job.Spec.Unique is { } rule ? $", version {rule.Version} of {rule.Owner}" : "")
         + (job.Spec.OnSuccess.IsEmpty ? "" : ", on success") + (job.Spec.OnDead.IsEmpty ? "" : ", on dead")
         + (job.Follows is { } followed ? $", {followed}" : "")
         + (job.Schedule.IsEmpty ? "" : $", of schedule '{Text(job.Schedule)}'");

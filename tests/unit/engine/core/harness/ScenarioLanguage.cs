@@ -58,7 +58,9 @@ internal static class ScenarioLanguage
             "resume-schedule" when names.Contains("catch-up") =>
                 Change(names[0], ScheduleChange.ResumeAndCatchUp),
             "resume-schedule" => Change(names[0], ScheduleChange.Resume),
-            "delete-schedule" => Change(names[0], ScheduleChange.Delete),
+            "delete-schedule" => DeleteSchedule(names[0], settings),
+            "set" => Submit(names[1], new Settings([.. words, $"unique={names[0]}", "conflict=latest"])),
+            "cancel-key" => CancelByKey(names[0], settings),
             "submit" => Submit(names[0], settings),
             "block" => Block(names[0], settings),
             "cancel" => new CancelJobs(Namespace, Jobs(names[0]), names.Contains("force")),
@@ -198,6 +200,8 @@ internal static class ScenarioLanguage
         {
             Name = Utf8(name),
             Revision = settings.Number("revision", 0),
+            Version = settings.Number("version", 0),
+            VersionOwner = settings.Number("owner", 0),
             BackfillAfterMs = settings.Text("backfill") is { } afterMs ? Settings.Parse(afterMs) : null,
             Job = new NewJob
             {
@@ -214,6 +218,20 @@ internal static class ScenarioLanguage
         spec = spec with { Job = spec.Job with { ContentHash = ContentHash.Of(in spec, queue) } };
         return new PutSchedules(Namespace, [queue], [spec]);
     }
+
+    private static CancelByKey CancelByKey(string key, Settings settings) =>
+        new(settings.Text("namespace") ?? Namespace, Utf8(key))
+        {
+            Version = settings.Number("version", 0),
+            Owner = settings.Number("owner", 0),
+        };
+
+    private static ChangeSchedules DeleteSchedule(string name, Settings settings) =>
+        Change(name, ScheduleChange.Delete) with
+        {
+            Versions = settings.Text("version") is { } version ? [Settings.Parse(version)] : [],
+            VersionOwner = settings.Number("owner", 0),
+        };
 
     private static ChangeSchedules Change(string name, ScheduleChange change) =>
         new(Namespace, [Utf8(name)], change);
@@ -339,11 +357,15 @@ internal static class ScenarioLanguage
                 rate is null ? default : new Rate((int)rate[0], rate[1], (int)Number(prefix + "burst", 1)));
         }
 
-        // Syntax: "unique=order-7 conflict=replace scope=whilepending".
+        // Syntax: "unique=order-7 conflict=replace scope=whilepending version=3 owner=7".
         public UniqueRule? Unique() => Text("unique") is not { } key ? null : new UniqueRule(
             Utf8(key),
             Enum.Parse<UniqueScope>(Text("scope") ?? "WhileActive", ignoreCase: true),
-            Enum.Parse<UniqueConflict>(Text("conflict") ?? "Reject", ignoreCase: true));
+            Enum.Parse<UniqueConflict>(Text("conflict") ?? "Reject", ignoreCase: true))
+        {
+            Version = Number("version", 0),
+            Owner = Number("owner", 0),
+        };
 
         // "follows=3/1/ondead" is the on-dead job of run 3, whose outcome has cluster-wide sequence number 1.
         public FollowUp? Follows() => Text("follows")?.Split('/') is not { } parts ? null : new FollowUp(

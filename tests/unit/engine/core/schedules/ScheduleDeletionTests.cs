@@ -54,6 +54,22 @@ public sealed class ScheduleDeletionTests : IDisposable
     }
 
     [Fact]
+    public void A_put_that_supersedes_an_unfinished_delete_resumes_the_schedule()
+    {
+        var name = "a"u8.ToArray();
+        Start(name);
+        var delete = new ChangeSchedules("default", [name], ScheduleChange.Delete) { Versions = [1] };
+        Assert.Equal(ResultCode.Partial, _engine.Apply(1, delete)[0].Items[0].Code);
+
+        var spec = new ScheduleSpec { Name = name, Version = 2, Job = new NewJob { ContentHash = 1 } };
+        var schedule = _engine.Apply(1, new PutSchedules("default", ["q"], [spec]))[0].Items[0].Seq;
+
+        Assert.Equal(ResultCode.Superseded, _engine.Apply(1, delete)[0].Items[0].Code);
+        Assert.False(_engine.Engine.Schedules.Find(schedule)!.IsPaused);
+        _engine.CheckViews();
+    }
+
+    [Fact]
     public void The_slot_of_a_deleted_schedule_is_in_no_list()
     {
         ReadOnlyMemory<byte>[] names = ["a"u8.ToArray(), "b"u8.ToArray()];
