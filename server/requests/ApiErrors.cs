@@ -226,6 +226,13 @@ internal static class ApiErrors
         $"ID '{id}' belongs to a job with a different type or queue, or outside this batch. Choose another ID.",
         ("id", id));
 
+    private static ApiError TooManyBulkOperations() => new(
+        StatusCode.ResourceExhausted, ErrorReason.LimitReached,
+        $"The namespace is already running {Limits.BulkOperationsRunning} bulk operations, or has run "
+        + $"{Limits.BulkOperationsKept} within the last hour, or is cancelling "
+        + $"{Limits.BatchCancellationsRunning} batches. Try again when one has finished.",
+        ("limit", "bulk operations"));
+
     private static ApiError TooManyBatches() => new(
         StatusCode.ResourceExhausted, ErrorReason.LimitReached,
         $"The namespace has {Limits.BatchesPerNamespace:N0} unfinished batches, or {Limits.BatchesKeptPerNamespace:N0} "
@@ -421,11 +428,7 @@ internal static class ApiErrors
         ResultCode.BulkOperationNotFound => BulkOperationNotFound(what),
         ResultCode.BulkOperationIdReused => BulkOperationIdReused(what),
         ResultCode.StepRejected => Overloaded("Another step of the bulk operation was applied first. Try again."),
-        ResultCode.TooManyBulkOperations => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-            $"The namespace is already running {Limits.BulkOperationsRunning} bulk operations, or has run "
-            + $"{Limits.BulkOperationsKept} within the last hour, or is cancelling "
-            + $"{Limits.BatchCancellationsRunning} batches. Try again when one has finished.",
-            ("limit", "bulk operations")),
+        ResultCode.TooManyBulkOperations => TooManyBulkOperations(),
         ResultCode.BatchNotFound => BatchNotFound(what),
         ResultCode.BatchDone => BatchDone(what),
         ResultCode.BatchReused => BatchExists(what),

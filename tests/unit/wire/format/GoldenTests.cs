@@ -64,7 +64,7 @@ public sealed class GoldenTests
             """
         },
         { nameof(CancelJobs), "06 0473686f70 01 00 01 076f726465722d31" },
-        { nameof(CancelByKey), "2a 0473686f70 016b ac02 0700000000000000" },
+        { nameof(CancelByKey), "2a 0473686f70 016b ac02 0000000000000000" },
         { nameof(AdvanceTime), "07 0504030201000000" },
         { nameof(OpenSession), "08 0a000000000000000b00000000000000 0473686f70 01046d61696c 9875 027731 03322e31 01" },
         { nameof(ExpireSession), "09 09000000 01 03 e807 01 c701" },

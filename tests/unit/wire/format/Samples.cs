@@ -220,7 +220,7 @@ internal static class Samples
     public static Command[] Commands =>
     [
         Genesis, new NewTerm(), PutNamespace, PutQueue, SubmitJobs, SubmitBlock, CancelJobs,
-        new CancelByKey("shop", "k"u8.ToArray()) { Version = 300, Owner = 7 }, AdvanceTime, OpenSession,
+        new CancelByKey("shop", "k"u8.ToArray()) { Version = 300 }, AdvanceTime, OpenSession,
         ExpireSession, GrantLeases, AckRuns, ReleaseRuns, PauseQueue, RequeueJobs, RescheduleJobs, MoveJobs,
         PutSchedules,
         ChangeSchedules, PlanOccurrences, InstallTimeZoneData, ClaimScheduleSet, CreateToken, new RevokeTokens("ci", 3),

@@ -55,9 +55,7 @@ internal static class ScenarioLanguage
             "put-setting" => new PutSetting(names[0], Utf8(names.ElementAtOrDefault(1) ?? "")),
             "revoke-tokens" => new RevokeTokens(names[0], settings.Number("number", 0)),
             "pause-schedule" => Change(names[0], ScheduleChange.Pause),
-            "resume-schedule" when names.Contains("catch-up") =>
-                Change(names[0], ScheduleChange.ResumeAndCatchUp),
-            "resume-schedule" => Change(names[0], ScheduleChange.Resume),
+            "resume-schedule" => ResumeSchedule(names[0], catchesUp: names.Contains("catch-up")),
             "delete-schedule" => DeleteSchedule(names[0], settings),
             "set" => Submit(names[1], new Settings([.. words, $"unique={names[0]}", "conflict=latest"])),
             "cancel-key" => CancelByKey(names[0], settings),
@@ -225,6 +223,9 @@ internal static class ScenarioLanguage
             Version = settings.Number("version", 0),
             Owner = settings.Number("owner", 0),
         };
+
+    private static ChangeSchedules ResumeSchedule(string name, bool catchesUp) =>
+        Change(name, catchesUp ? ScheduleChange.ResumeAndCatchUp : ScheduleChange.Resume);
 
     private static ChangeSchedules DeleteSchedule(string name, Settings settings) =>
         Change(name, ScheduleChange.Delete) with
