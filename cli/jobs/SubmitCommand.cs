@@ -184,7 +184,7 @@ internal sealed class SubmitCommand
     private async Task<int> SubmitManyAsync(CommandContext context, string from, CancellationToken stop)
     {
         var alone = All().Except([_from, _again]).FirstOrDefault(
-            option => context.Parsed.GetResult(option) is not null);
+            option => context.Parsed.GetResult(option) is { Implicit: false });
         if (alone is not null)
         {
             throw new UsageException($"{alone.Name} cannot be combined with --from. Set it in the JSON lines.");
