@@ -53,7 +53,8 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
     {
         foreach (var queue in engine.State.Queues.Where(queue => queue.Limits != default).ToList())
         {
-            Step(ClockMs, new PutQueue(queue.Namespace, queue.Name, queue.Defaults));
+            var put = new PutQueue(queue.Namespace, queue.Name, queue.Defaults);
+            Step(ClockMs, put, put with { Application = queue.Declared.Values.FirstOrDefault() });
         }
     }
 
