@@ -48,6 +48,8 @@
       href: testing-jobs.md
     - name: Windows, macOS and Aspire
       href: platforms.md
+- name: Python
+  href: python.md
 - name: Migrate
   expanded: true
   items:

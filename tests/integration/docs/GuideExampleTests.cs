@@ -18,8 +18,7 @@ public sealed class GuideExampleTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task The_Python_examples_succeed()
     {
-        File.Copy(
-            Path.Combine(Checkout.Root, "clients/python/schedclient.py"), Path.Combine(node.Dir, "schedclient.py"));
+        PythonPackage.LinkInto(node.Dir);
 
         await RunAllAsync("python3", "example.py", static page => page.Code("python"));
     }

@@ -4,7 +4,7 @@ using JobRow = Sched.Tests.Integration.Options.OptionCase<Sched.Sdk.JobRequest>;
 
 namespace Sched.Tests.Integration.Options;
 
-/// <summary>The Python and Node client APIs that accept job options. One process submits all test cases.</summary>
+/// <summary>The Node client APIs that accept job options. One process submits all test cases.</summary>
 internal static class ClientEntryPoints
 {
     private const string Rejected = "rejected";
@@ -15,10 +15,6 @@ internal static class ClientEntryPoints
 
     public static JobPlace[] All { get; } =
     [
-        Python("submit", "sched.submit(type, **fields)"),
-        Python("@sched.job", "sched.job(name=type, **fields)(lambda: None).later()") with { Rejects = NotOfFunction },
-        Python("using", "sched.job(name=type)(lambda: None).using(**fields).later()") with { Rejects = NotOfFunction },
-        Python("add_to_batch", """sched.add_to_batch("open", [member]) and "open/" + member["id"]"""),
         Node("submit", "sched.submit(type, payload, rest)"),
         Node("sched.job", "sched.job(type, fields, () => {}).later()") with { Rejects = NotOfFunction },
         Node("later", "sched.job(type, {}, () => {}).later(null, fields)") with { Rejects = NotOfFunction },
@@ -27,22 +23,6 @@ internal static class ClientEntryPoints
 
     /// <param name="name">The entry point's name.</param>
     /// <param name="submit">An expression that submits a job and returns its id.</param>
-    private static JobPlace Python(string name, string submit) => Script(
-        $"Python: {name}", (context, jobs) => context.PythonAsync(
-            $$"""
-            import json, sys
-            from schedclient import Sched, SchedError
-            for number, fields in enumerate(json.loads(sys.argv[1])):
-                sched, member, type = Sched(), {"id": str(number), **fields}, fields.pop("type")
-                try:
-                    print({{submit}})
-                except (TypeError, SchedError) as error:
-                    assert isinstance(error, TypeError) or error.reason == "INVALID_FIELD", error
-                    print("{{Rejected}}")
-            """,
-            jobs));
-
-    /// <inheritdoc cref="Python"/>
     private static JobPlace Node(string name, string submit) => Script(
         $"Node: {name}", (context, jobs) => context.NodeAsync(
             $$"""

@@ -95,19 +95,6 @@ public sealed class IgnoredOptionTests(OneNode node) : IAsyncLifetime
         "lateAfter", static () => new JobCatalog().Add<HostingEntryPoints.Nightly>(lateAfter: TimeSpan.FromHours(1)));
 
     [Fact]
-    public Task Python_rejects_options_that_it_would_change() => _context.PythonAsync("""
-        from datetime import datetime
-        from unittest import TestCase
-        from schedclient import Sched, SchedError
-        sched, raises = Sched(), TestCase().assertRaises
-        raises(TypeError, Sched, namspace="n")
-        raises(SchedError, sched.submit, "t", id=0)
-        raises(ValueError, sched.submit, "t", on_dead={"type": "t", "due": datetime(2040, 1, 1)})
-        raises(TypeError, sched.submit, "t", on_success={"type": "t", "payload": {"at": datetime(2040, 1, 1)}})
-        raises(ValueError, sched.add_to_batch, "open", [{"type": "t", "id": "1", "batch": "other"}])
-        """);
-
-    [Fact]
     public Task Node_rejects_options_that_it_would_drop() => _context.NodeAsync("""
         import { rejects, throws } from "node:assert";
         import { Sched } from "./schedclient.js";

@@ -20,8 +20,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Options;
 
 /// <summary>
-/// A dedicated namespace on the shared node, with helpers that reach it through the SDK, HTTP, schedctl, Python and
-/// Node. Rejections from schedctl or HTTP are thrown as <see cref="ArgumentException"/>.
+/// A dedicated namespace on the shared node, with helpers that reach it through the SDK, HTTP, schedctl and Node.
+/// Rejections from schedctl or HTTP are thrown as <see cref="ArgumentException"/>.
 /// </summary>
 internal sealed class OptionFixture : IAsyncDisposable
 {
@@ -72,10 +72,6 @@ internal sealed class OptionFixture : IAsyncDisposable
         Assert.True(status is HttpStatusCode.OK or HttpStatusCode.BadRequest, $"{answer}");
         return status == HttpStatusCode.OK ? answer : throw new ArgumentException($"{answer}");
     }
-
-    /// <summary>Runs a script with the client in clients/python, and returns the lines that it prints.</summary>
-    public Task<string[]> PythonAsync(string script, params string[] arguments) =>
-        RunAsync("python3", "python", ["-B", "-c", script, .. arguments]);
 
     /// <summary>Runs a script with the client in clients/node, and returns the lines that it prints.</summary>
     public Task<string[]> NodeAsync(string script, params string[] arguments) =>

@@ -81,7 +81,12 @@ public sealed partial class BatchPageTests(Programs.OneNode node) : IClassFixtur
     private async Task RunAsync(string program, string file, string example)
     {
         await File.WriteAllTextAsync(Path.Combine(_directory, file), example, Stop);
-        foreach (var client in new[] { "python/schedclient.py", "node/schedclient.js" })
+        if (program == "python3")
+        {
+            Programs.PythonPackage.LinkInto(_directory);
+        }
+
+        foreach (var client in new[] { "node/schedclient.js" })
         {
             File.Copy(
                 Path.Combine(Checkout.Root, "clients", client), Path.Combine(_directory, Path.GetFileName(client)));

@@ -38,6 +38,12 @@ public abstract class ClientCluster : IAsyncLifetime
     /// <summary>Copies the files of a client library from clients/ into the script directory.</summary>
     protected void Install(string client)
     {
+        if (client == "python")
+        {
+            Programs.PythonPackage.LinkInto(Dir);
+            return;
+        }
+
         foreach (var file in Directory.EnumerateFiles(Path.Combine(Checkout.Root, "clients", client)))
         {
             File.Copy(file, Path.Combine(Dir, Path.GetFileName(file)), overwrite: true);

@@ -10,12 +10,12 @@ public sealed class ClientTests : ClientCluster
     private const int Jobs = 60;
 
     private const string PythonApp = """
-        from schedclient import Sched
+        from schedclient import Sched, current_job
         sched = Sched()
         @sched.job(queue="python")
         def note(number):
             with open("runs", "a") as file: file.write(f"{number}\n")
-            sched.current.print("noted", number)
+            current_job().print("noted", number)
             return number
         """;
 
@@ -34,7 +34,7 @@ public sealed class ClientTests : ClientCluster
     public Task The_Python_client_loses_and_duplicates_no_jobs() => RunAsync(
         "python3", "python", "app.py", PythonApp,
         ["-m", "schedclient", "work", "app:sched"],
-        ["-c", $"import app\nfor i in range({Jobs}): print(app.note.later(i), flush=True)"]);
+        ["-c", $"import app\nfor i in range({Jobs}): print(app.note.submit(i).id, flush=True)"]);
 
     [Fact]
     public Task The_Node_client_loses_and_duplicates_no_jobs() => RunAsync(

@@ -40,12 +40,7 @@ public sealed class HttpPageTests(Programs.OneNode node) : IClassFixture<Program
     [InlineData("docs/tutorials/python.md")]
     public async Task The_Python_quick_start_works(string path)
     {
-        await RequireAsync("python3");
-
-        // Copy the file instead of running 'pip install', which needs network access.
-        File.Copy(
-            Path.Combine(Checkout.Root, "clients", "python", "schedclient.py"),
-            Path.Combine(_directory, "schedclient.py"));
+        Programs.PythonPackage.LinkInto(_directory);
 
         await FollowAsync(path, "python", "app.py");
     }

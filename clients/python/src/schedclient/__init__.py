@@ -1,0 +1,51 @@
+"""Runs functions as jobs on Sched, a distributed job scheduler.
+
+Define jobs with ``@sched.job`` on a ``Sched`` or an ``AsyncSched``, submit them with ``submit``, and start a worker
+with ``python -m schedclient work app:sched``. See docs/develop/python.md.
+"""
+
+from ._batches import AsyncBatch, Batch
+from ._clients import AsyncSched, Sched
+from ._definitions import AsyncJobDefinition, JobDefinition
+from ._errors import Fail, JobCancelledError, JobFailedError, ResultError, SchedError, Snooze, SubmitManyError
+from ._handles import AsyncJobHandle, JobHandle
+from ._models import BatchInfo, BatchState, JobInfo, JobState, Progress
+from ._options import DefinitionOptions, Duration, JobOptions, PreparedJob, RetryPolicy, ScheduleOptions, UniqueKey
+from ._worker.context import JobContext, StopReason, current_job
+from ._worker.settings import WorkerOptions
+from ._worker.worker import Worker
+
+__all__ = [
+    "AsyncBatch",
+    "AsyncJobDefinition",
+    "AsyncJobHandle",
+    "AsyncSched",
+    "Batch",
+    "BatchInfo",
+    "BatchState",
+    "DefinitionOptions",
+    "Duration",
+    "Fail",
+    "JobCancelledError",
+    "JobContext",
+    "JobDefinition",
+    "JobFailedError",
+    "JobHandle",
+    "JobInfo",
+    "JobOptions",
+    "JobState",
+    "PreparedJob",
+    "Progress",
+    "ResultError",
+    "RetryPolicy",
+    "Sched",
+    "SchedError",
+    "ScheduleOptions",
+    "Snooze",
+    "StopReason",
+    "SubmitManyError",
+    "UniqueKey",
+    "Worker",
+    "WorkerOptions",
+    "current_job",
+]

@@ -1,0 +1,228 @@
+"""The synchronous and asynchronous clients."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Coroutine, Iterable, Mapping
+from typing import Any, ParamSpec, Protocol, Self, TypeVar, Unpack, overload
+
+from . import _io
+from ._batches import AsyncBatch, Batch
+from ._codec import UNTYPED, FunctionCodec
+from ._core import Core, Handler, keyed
+from ._definitions import AsyncJobDefinition, JobDefinition
+from ._handles import AsyncJobHandle, JobHandle
+from ._models import Json
+from ._options import DefinitionOptions, JobOptions, PreparedJob, ScheduleOptions, check_continuation, check_options
+from ._transport import Transport
+from ._worker.schedules import declare_schedule
+from ._worker.settings import WorkerOptions
+from ._worker.worker import Worker, run_in_new_loop
+
+P = ParamSpec("P")
+R = TypeVar("R")
+
+FollowUp = PreparedJob[Any] | str | None
+
+
+class _Decorator(Protocol):
+    @overload
+    def __call__(
+        self, function: Callable[P, Coroutine[Any, Any, R]], /
+    ) -> JobDefinition[P, R, Coroutine[Any, Any, R]]: ...
+    @overload
+    def __call__(self, function: Callable[P, R], /) -> JobDefinition[P, R, R]: ...
+
+
+class _AsyncDecorator(Protocol):
+    @overload
+    def __call__(
+        self, function: Callable[P, Coroutine[Any, Any, R]], /
+    ) -> AsyncJobDefinition[P, R, Coroutine[Any, Any, R]]: ...
+    @overload
+    def __call__(self, function: Callable[P, R], /) -> AsyncJobDefinition[P, R, R]: ...
+
+
+class _Client:
+    def __init__(
+        self,
+        *urls: str,
+        token: str | None = None,
+        namespace: str | None = None,
+        name: str | None = None,
+        timeout: float = 30,
+    ) -> None:
+        """Creates a client. It connects at first use, needs no closing, and can be shared by threads and event loops.
+
+        Args:
+            urls: The nodes. Default: SCHED_ENDPOINTS (comma-separated), or http://127.0.0.1:7070.
+            token: The API token. Default: the content of SCHED_TOKEN_FILE, or SCHED_TOKEN.
+            namespace: Default: SCHED_NAMESPACE, or the API token's only namespace.
+            name: The application's name, which identifies its schedule set. Required to declare schedules.
+            timeout: How long a request is retried, in seconds.
+        """
+        self._core = Core(Transport(urls, token, namespace, timeout), name)
+
+    def prepare(self, type: str, payload: object = None, **options: Unpack[JobOptions]) -> PreparedJob[Any]:
+        """Returns a job of any type without submitting it. The payload is a JSON value, or bytes."""
+        return self._core.prepare(type, payload, check_options(options, JobOptions))
+
+    def schedule(self, name: str, job: PreparedJob[Any] | str, **options: Unpack[ScheduleOptions]) -> None:
+        """Declares a schedule, which the workers of the application's newest running build create and update.
+
+        A schedule that is no longer declared is paused. A schedule that an operator pauses stays paused, and a deleted
+        schedule stays deleted until its declaration changes.
+        """
+        declare_schedule(self._core, name, job, options)
+
+    def worker(self, **options: Unpack[WorkerOptions]) -> Worker:
+        """Returns a worker for the running event loop. Start it with ``async with``, or await its ``run()``."""
+        return Worker(self._core, options)
+
+    def work(self, **options: Unpack[WorkerOptions]) -> None:
+        """Runs a worker on a new event loop until SIGTERM or Ctrl-C, and then waits for its running jobs."""
+        run_in_new_loop(self.worker(**options))
+
+    @classmethod
+    def _sharing(cls, core: Core) -> Self:
+        client = cls.__new__(cls)
+        client._core = core
+        return client
+
+    def _define(self, kind: type[Any], function: Any, name: str | None, options: Mapping[str, Any]) -> Any:
+        # The queue is always explicit, because a continuation would otherwise inherit the queue of its parent.
+        checked = {"queue": "default"} | check_options(options, DefinitionOptions)
+
+        def define(function: Callable[..., Any]) -> Any:
+            if not callable(function):
+                raise TypeError(f"@sched.job takes a function, not {function!r}. To set the job type, pass name=.")
+            job_type = name or function.__name__
+            if job_type in self._core.handlers:
+                raise ValueError(f"Two functions have the name '{job_type}'. Rename one with @sched.job(name=...).")
+            handler = Handler(
+                job_type, FunctionCodec(function, job_type), inspect.iscoroutinefunction(function), checked
+            )
+            self._core.handlers[job_type] = handler
+            return kind(self._core, handler, function, checked)
+
+        return define if function is None else define(function)
+
+    async def _open_batch(self, name: str, on_success: FollowUp, on_finish: FollowUp) -> None:
+        body: Json = {"name": name}
+        for field, job in (("on_success", on_success), ("on_finish", on_finish)):
+            if job is not None:
+                check_continuation(field, job)
+                body[field] = self._core.spec_of(job)
+        await self._core.transport.call("POST", "/v1/batches", body)
+
+
+class Sched(_Client):
+    """A client with blocking methods, and the registry of an application's jobs and schedules."""
+
+    @property
+    def aio(self) -> AsyncSched:
+        """The same client with asynchronous methods."""
+        return AsyncSched._sharing(self._core)
+
+    @overload
+    def job(self, function: Callable[P, Coroutine[Any, Any, R]], /) -> JobDefinition[P, R, Coroutine[Any, Any, R]]: ...
+    @overload
+    def job(self, function: Callable[P, R], /) -> JobDefinition[P, R, R]: ...
+    @overload
+    def job(self, /, *, name: str | None = None, **options: Unpack[DefinitionOptions]) -> _Decorator: ...
+    def job(self, function: Any = None, /, *, name: str | None = None, **options: Any) -> Any:
+        """Defines a job. A worker runs a coroutine function on its event loop, and any other function in a thread.
+
+        ``name`` is the job type (default: the function's name). The options apply to all jobs of this type.
+        """
+        return self._define(JobDefinition, function, name, options)
+
+    def submit(self, type: str, payload: object = None, **options: Unpack[JobOptions]) -> JobHandle[Any]:
+        """Submits a job of any type, such as one that another application handles."""
+        return self._core.submit(self.prepare(type, payload, **options), JobHandle)
+
+    def submit_many(self, jobs: Iterable[PreparedJob[R]]) -> list[JobHandle[R]]:
+        """Submits prepared jobs. Raises ``SubmitManyError`` if any job is rejected."""
+        return self._core.submit_many(jobs, JobHandle)
+
+    def set(self, key: str, job: PreparedJob[R], /) -> JobHandle[R]:
+        """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
+        return self._core.submit(keyed(job, key), JobHandle)
+
+    def cancel_by_key(self, key: str) -> list[str]:
+        """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job."""
+        return _io.block_on(self._core.cancel_by_key(key))
+
+    def handle(self, id: str) -> JobHandle[Any]:
+        """Returns a handle for an existing job, without sending a request."""
+        return JobHandle(self._core, {"id": id}, UNTYPED)
+
+    def open_batch(self, name: str, *, on_success: FollowUp = None, on_finish: FollowUp = None) -> Batch:
+        """Opens a batch, or reopens it if it exists with the same follow-ups."""
+        _io.block_on(self._open_batch(name, on_success, on_finish))
+        return self.batch(name)
+
+    def batch(self, name: str) -> Batch:
+        """Returns a handle for an existing batch, such as ``current_job().batch``, without sending a request."""
+        return Batch(self._core, name)
+
+    def call(self, method: str, path: str, body: object = None) -> dict[str, Any]:
+        """Sends any request in docs/reference/http-routes.md. It is retried, so it should be idempotent."""
+        return _io.block_on(self._core.transport.call(method, path, body))
+
+
+class AsyncSched(_Client):
+    """The asynchronous form of ``Sched``."""
+
+    @property
+    def sync(self) -> Sched:
+        """The same client with blocking methods."""
+        return Sched._sharing(self._core)
+
+    @overload
+    def job(
+        self, function: Callable[P, Coroutine[Any, Any, R]], /
+    ) -> AsyncJobDefinition[P, R, Coroutine[Any, Any, R]]: ...
+    @overload
+    def job(self, function: Callable[P, R], /) -> AsyncJobDefinition[P, R, R]: ...
+    @overload
+    def job(self, /, *, name: str | None = None, **options: Unpack[DefinitionOptions]) -> _AsyncDecorator: ...
+    def job(self, function: Any = None, /, *, name: str | None = None, **options: Any) -> Any:
+        """Defines a job. A worker runs a coroutine function on its event loop, and any other function in a thread.
+
+        ``name`` is the job type (default: the function's name). The options apply to all jobs of this type.
+        """
+        return self._define(AsyncJobDefinition, function, name, options)
+
+    async def submit(self, type: str, payload: object = None, **options: Unpack[JobOptions]) -> AsyncJobHandle[Any]:
+        """Submits a job of any type, such as one that another application handles."""
+        return await self._core.submit_async(self.prepare(type, payload, **options), AsyncJobHandle)
+
+    async def submit_many(self, jobs: Iterable[PreparedJob[R]]) -> list[AsyncJobHandle[R]]:
+        """Submits prepared jobs. Raises ``SubmitManyError`` if any job is rejected."""
+        return await self._core.submit_many_async(jobs, AsyncJobHandle)
+
+    async def set(self, key: str, job: PreparedJob[R], /) -> AsyncJobHandle[R]:
+        """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
+        return await self._core.submit_async(keyed(job, key), AsyncJobHandle)
+
+    async def cancel_by_key(self, key: str) -> list[str]:
+        """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job."""
+        return await _io.run(self._core.cancel_by_key(key))
+
+    def handle(self, id: str) -> AsyncJobHandle[Any]:
+        """Returns a handle for an existing job, without sending a request."""
+        return AsyncJobHandle(self._core, {"id": id}, UNTYPED)
+
+    async def open_batch(self, name: str, *, on_success: FollowUp = None, on_finish: FollowUp = None) -> AsyncBatch:
+        """Opens a batch, or reopens it if it exists with the same follow-ups."""
+        await _io.run(self._open_batch(name, on_success, on_finish))
+        return self.batch(name)
+
+    def batch(self, name: str) -> AsyncBatch:
+        """Returns a handle for an existing batch, such as ``current_job().batch``, without sending a request."""
+        return AsyncBatch(self._core, name)
+
+    async def call(self, method: str, path: str, body: object = None) -> dict[str, Any]:
+        """Sends any request in docs/reference/http-routes.md. It is retried, so it should be idempotent."""
+        return await _io.run(self._core.transport.call(method, path, body))

@@ -1,0 +1,196 @@
+"""Converts arguments and results to and from JSON.
+
+The HTTP API stores a string as its bare text. Payloads and results are therefore sent as JSON text inside a string, so
+that the stored bytes are valid JSON for every value.
+"""
+
+import base64
+import inspect
+import json
+import typing
+from collections.abc import Callable, Mapping
+from datetime import datetime, timedelta
+from functools import cached_property
+from typing import Any
+
+import pydantic
+
+from ._errors import ResultError
+from ._models import Json
+
+JSON_TYPE = "application/json"
+BYTES_TYPE = "application/octet-stream"
+
+# The start of the text that is stored in place of a result that cannot be stored.
+UNSTORED_RESULT = "The handler's result could not be stored: "
+
+
+def _reject(value: object) -> typing.NoReturn:
+    raise TypeError(f"A {type(value).__name__} is not JSON. Annotate the parameter or result with its type.")
+
+
+def _api_value(value: object) -> object:
+    if isinstance(value, timedelta):
+        return f"{round(value.total_seconds() * 1000)}ms"
+    if isinstance(value, datetime):
+        if value.utcoffset() is None:
+            raise ValueError(f"The time {value} has no time zone. If it is a local time, call its astimezone().")
+        return value.isoformat()
+    if isinstance(value, Mapping):
+        return dict(value)
+    raise TypeError(f"A {type(value).__name__} cannot be sent as JSON: {value!r}.")
+
+
+_VALUES = json.JSONEncoder(default=_reject, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
+_REQUESTS = json.JSONEncoder(default=_api_value, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
+
+
+def escape_surrogates(text: str) -> str:
+    """Escapes lone surrogates, which UTF-8 cannot represent."""
+    return text if text.isascii() else text.encode("utf-8", "backslashreplace").decode()
+
+
+def to_json(value: object) -> str:
+    """Encodes a payload or result. A value that a handler would not receive unchanged is rejected."""
+    return escape_surrogates(_VALUES.encode(value))
+
+
+def encode_request(body: object) -> bytes:
+    """Encodes a request body, with times and durations in the API's format."""
+    return _REQUESTS.encode(body).encode("utf-8", "backslashreplace")
+
+
+def payload_fields(payload: object, content_type: str | None) -> Json:
+    """Returns the job fields that carry a payload. Bytes, and text with another content type, are stored unchanged."""
+    if payload is None:
+        return {}
+    if isinstance(payload, bytes):
+        return {"payload_base64": base64.b64encode(payload).decode(), "content_type": BYTES_TYPE}
+    if isinstance(payload, str) and content_type not in (None, JSON_TYPE):
+        return {"payload": payload}
+    return {"payload": to_json(payload), "content_type": JSON_TYPE}
+
+
+def read_payload(job: Mapping[str, Any]) -> Any:
+    payload = _read_bytes_field(job, "payload")
+    content_type = job.get("content_type", "").partition(";")[0]
+    if content_type == BYTES_TYPE and not isinstance(payload, bytes):
+        # The API returns bytes that happen to be text or JSON as such.
+        return (to_json(payload) if isinstance(payload, dict | list) else payload or "").encode()
+    return json.loads(payload) if isinstance(payload, str | bytes) and content_type == JSON_TYPE else payload
+
+
+def read_result(job: Mapping[str, Any]) -> Any:
+    """Returns a successful job's result. A result that is not JSON, such as a command's output, is text or bytes."""
+    if job.get("deleted"):
+        raise ResultError(f"Job '{job['id']}' succeeded, but was deleted together with its result.")
+    if job.get("result_truncated"):
+        raise ResultError(
+            f"Job '{job['id']}' succeeded, but its result exceeds the limit of 4 KiB. "
+            "Store the data elsewhere, and return a reference to it."
+        )
+    result = _read_bytes_field(job, "result")
+    if isinstance(result, str) and result.startswith(UNSTORED_RESULT):
+        raise ResultError(f"Job '{job['id']}' succeeded. {result}")
+    try:
+        return json.loads(result) if isinstance(result, str | bytes) else result
+    except ValueError:
+        return result
+
+
+def _read_bytes_field(message: Mapping[str, Any], name: str) -> Any:
+    encoded = message.get(f"{name}_base64")
+    return message.get(name) if encoded is None else base64.b64decode(encoded)
+
+
+class ValueCodec:
+    """Converts the values of one annotation. Without an annotation, values must already be JSON."""
+
+    def __init__(self, label: str, annotation: Any = Any) -> None:
+        self._label = label
+        try:
+            self._adapter = None if annotation is Any else pydantic.TypeAdapter[Any](annotation)
+        except pydantic.PydanticUserError as error:
+            raise TypeError(f"{label} has the type {annotation}, which cannot be converted to JSON.") from error
+
+    def dump(self, value: Any) -> Any:
+        if self._adapter is None:
+            return value
+        try:
+            return self._adapter.dump_python(value, mode="json", by_alias=True, warnings="error")
+        except ValueError as error:
+            raise TypeError(f"{self._label} does not match its annotation: {error}") from None
+
+    def load(self, value: Any) -> Any:
+        if self._adapter is None:
+            return value
+        try:
+            if isinstance(value, bytes):
+                return self._adapter.validate_python(value)
+            return self._adapter.validate_json(to_json(value))
+        except ValueError as error:
+            raise TypeError(f"{self._label} does not match its annotation: {error}") from None
+
+
+UNTYPED = ValueCodec("The value")
+
+
+class FunctionCodec:
+    """Converts a function's arguments to and from a JSON object that has one property per argument."""
+
+    def __init__(self, function: Callable[..., Any], name: str) -> None:
+        if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
+            raise TypeError(f"{name} is a generator ('yield'), so it would never run. Return a list.")
+        self._function = function
+        self._name = name
+        self._signature = inspect.signature(function)
+        self._keywords = ""
+        for parameter in self._signature.parameters.values():
+            if parameter.kind in (parameter.VAR_POSITIONAL, parameter.POSITIONAL_ONLY):
+                raise TypeError(f"{name} takes '{parameter.name}' only by position, but job arguments must be named.")
+            if parameter.kind is parameter.VAR_KEYWORD:
+                self._keywords = parameter.name
+
+    # Annotations are read at first use, because they may name classes that are defined after the function.
+    @cached_property
+    def _annotations(self) -> dict[str, Any]:
+        if not inspect.isroutine(self._function):
+            return {}
+        try:
+            return typing.get_type_hints(self._function, include_extras=True)
+        except NameError as error:
+            raise TypeError(f"Cannot read the annotations of {self._name}: {error}. Import it at run time.") from None
+
+    @cached_property
+    def _parameters(self) -> dict[str, ValueCodec]:
+        return {
+            name: ValueCodec(f"The argument '{name}' of {self._name}", self._annotations.get(name, Any))
+            for name in self._signature.parameters
+        }
+
+    @cached_property
+    def result(self) -> ValueCodec:
+        return ValueCodec(f"The result of {self._name}", self._annotations.get("return", Any))
+
+    def dump_arguments(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> Json:
+        arguments = self._signature.bind(*args, **kwargs).arguments
+        arguments.update(arguments.pop(self._keywords, {}))
+        return {name: self._codec_of(name).dump(value) for name, value in arguments.items()}
+
+    def call(self, payload: Any) -> Any:
+        """Calls the function. A payload that is not an object becomes its first argument."""
+        if payload is None:
+            return self._function()
+        if isinstance(payload, dict):
+            return self._function(**{name: self._codec_of(name).load(value) for name, value in payload.items()})
+        return self._function(self._codec_of(next(iter(self._parameters), "")).load(payload))
+
+    def _codec_of(self, name: str) -> ValueCodec:
+        return self._parameters.get(name) or self._parameters.get(self._keywords, UNTYPED)
+
+
+def typed_result(job: Mapping[str, Any], codec: ValueCodec) -> Any:
+    try:
+        return codec.load(read_result(job))
+    except TypeError as error:
+        raise ResultError(f"Job '{job['id']}' succeeded. {error}") from None

@@ -1,0 +1,179 @@
+"""The state and operations that the synchronous and asynchronous APIs share."""
+
+import asyncio
+import contextlib
+import os
+import time
+from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
+from dataclasses import dataclass
+from typing import Any, TypeVar
+
+from . import _io, _tracing
+from ._codec import UNTYPED, FunctionCodec, ValueCodec, encode_request, payload_fields
+from ._errors import SchedError, SubmitManyError
+from ._models import BatchInfo, JobInfo, Json
+from ._options import CONTINUATIONS, PreparedJob, merge_options
+from ._submitter import Outcome, Submitter
+from ._transport import Transport, back_off, segment
+
+H = TypeVar("H")
+Info = TypeVar("Info", JobInfo, BatchInfo)
+
+# Creates a handle from the cluster's response to a submission.
+HandleFactory = Callable[["Core", Json, ValueCodec], H]
+
+MAX_CONTINUATIONS = 50
+LONG_POLL_SECONDS = 30
+
+
+@dataclass(frozen=True)
+class Handler:
+    type: str
+    codec: FunctionCodec
+    is_coroutine: bool
+    options: Json
+
+
+class Core:
+    def __init__(self, transport: Transport, name: str | None) -> None:
+        self.transport = transport
+        self.name = name
+        self.handlers: dict[str, Handler] = {}
+        self.schedules: dict[str, tuple[PreparedJob[Any] | str, Json]] = {}
+        self._submitter: Submitter | None = None
+
+    @property
+    def submitter(self) -> Submitter:
+        # A forked process has a new I/O thread, and must not send the jobs that its parent had queued.
+        io = _io.io_thread()
+        if self._submitter is None or self._submitter.io is not io:
+            self._submitter = Submitter(self.transport, io)
+        return self._submitter
+
+    def prepare(self, job_type: str, payload: object, options: Json) -> PreparedJob[Any]:
+        """Prepares a job by its type. If this client defines the type, the definition's options apply."""
+        if not isinstance(job_type, str):
+            raise TypeError(f"The job type must be a string, not {job_type!r}.")
+        handler = self.handlers.get(job_type)
+        options = merge_options(handler.options, options) if handler else options
+        fields = payload_fields(payload, options.get("content_type"))
+        return PreparedJob(job_type, fields, options, handler.codec.result if handler else UNTYPED)
+
+    def spec_of(self, job: PreparedJob[Any] | str, depth: int = 0) -> Json:
+        """Returns a job as the HTTP API takes it."""
+        if isinstance(job, str):
+            job = self.prepare(job, None, {})
+        if depth > MAX_CONTINUATIONS:
+            raise ValueError(f"The chain with '{job.type}' has over {MAX_CONTINUATIONS} continuations, or a cycle.")
+        spec = {"type": job.type, **job._payload, **job._options}
+        for name in CONTINUATIONS:
+            if name in spec:
+                spec[name] = self.spec_of(spec[name], depth + 1)
+        return spec
+
+    def submit(self, job: PreparedJob[Any], new_handle: HandleFactory[H]) -> H:
+        with _tracing.submit_span(job.type, job._options.get("queue", "default")):
+            return new_handle(self, _accepted(self.submitter.submit(self._encode(job))), job._result)
+
+    async def submit_async(self, job: PreparedJob[Any], new_handle: HandleFactory[H]) -> H:
+        with _tracing.submit_span(job.type, job._options.get("queue", "default")):
+            return new_handle(self, _accepted(await self.submitter.submit_async(self._encode(job))), job._result)
+
+    def submit_many(self, jobs: Iterable[PreparedJob[Any]], new_handle: HandleFactory[H]) -> list[H]:
+        jobs = list(jobs)
+        outcomes = _io.block_on(self.submitter.submit_many([self._encode(job) for job in jobs]))
+        return self._handles(jobs, outcomes, new_handle)
+
+    async def submit_many_async(self, jobs: Iterable[PreparedJob[Any]], new_handle: HandleFactory[H]) -> list[H]:
+        jobs = list(jobs)
+        outcomes = await _io.run(self.submitter.submit_many([self._encode(job) for job in jobs]))
+        return self._handles(jobs, outcomes, new_handle)
+
+    async def cancel_by_key(self, key: str) -> list[str]:
+        response = await self.transport.call("DELETE", f"/v1/unique-keys/{segment(key)}")
+        return [job["id"] for job in response.get("jobs", ())]
+
+    async def wait(self, path: str, parse: Callable[[Json], Info], timeout: float | None) -> Info:
+        """Long-polls a job or batch until it has finished. Only the timeout limits retries."""
+        poll = f"{path}?wait={LONG_POLL_SECONDS}s"
+        failure: SchedError | None = None
+        try:
+            async with asyncio.timeout(timeout):
+                while True:
+                    try:
+                        info = parse(await self.transport.call("GET", poll, wait=LONG_POLL_SECONDS))
+                        if info.finished:
+                            return info
+                        failure = None
+                    except SchedError as error:
+                        if not error.transient:
+                            raise
+                        failure = error
+                    await back_off(0)
+        except TimeoutError:
+            raise TimeoutError(f"{path} has not finished within {timeout} s.") from failure
+
+    async def watch(self, path: str, parse: Callable[[Json], Info]) -> AsyncGenerator[Info, None]:
+        """Streams a job or batch until it has finished, and reconnects after transient errors."""
+        failures = 0
+        while True:
+            try:
+                async with contextlib.aclosing(self.transport.events(f"{path}:watch")) as events:
+                    async for event in events:
+                        failures = 0
+                        yield (info := parse(event))
+                        if info.finished:
+                            return
+            except SchedError as error:
+                if not error.transient:
+                    raise
+            await back_off(failures)
+            failures += 1
+
+    def _encode(self, job: PreparedJob[Any]) -> bytes:
+        spec = self.spec_of(check_prepared(job))
+        if spec.get("id", "") == "":
+            if spec.get("batch"):
+                raise ValueError("A job in a batch needs an ID that is the same in every run. Set it with using(id=).")
+            spec["id"] = _new_id()
+        if headers := _tracing.with_trace_headers(spec.get("headers", {})):
+            spec["headers"] = headers
+        return encode_request(spec)
+
+    def _handles(
+        self, jobs: Sequence[PreparedJob[Any]], outcomes: Sequence[Outcome], new_handle: HandleFactory[H]
+    ) -> list[H]:
+        results = [
+            outcome if isinstance(outcome, SchedError) else new_handle(self, outcome, job._result)
+            for job, outcome in zip(jobs, outcomes, strict=True)
+        ]
+        handles = [result for result in results if not isinstance(result, SchedError)]
+        if len(handles) < len(results):
+            raise SubmitManyError(results)
+        return handles
+
+
+def check_prepared(job: PreparedJob[Any]) -> PreparedJob[Any]:
+    if not isinstance(job, PreparedJob):
+        raise TypeError(f"Expected the result of prepare(), not {job!r}.")
+    return job
+
+
+def keyed(job: PreparedJob[Any], key: str) -> PreparedJob[Any]:
+    """Makes a job the only waiting job of a unique key. This is equivalent to SetJob, but can share a request."""
+    if "unique" in job._options:
+        raise ValueError(f"set() cannot submit '{job.type}' under the key '{key}': it has the option 'unique'.")
+    return job._using({"unique": {"key": key, "on_conflict": "LATEST"}})
+
+
+def _accepted(outcome: Outcome) -> Json:
+    if isinstance(outcome, SchedError):
+        # Callers that shared a request share its error, so each raises a copy.
+        raise SchedError(str(outcome), outcome.reason, outcome.metadata, outcome.code) from outcome.__cause__
+    return outcome
+
+
+def _new_id() -> str:
+    """Returns a UUIDv7. It starts with a timestamp, which allows searching for jobs by ID prefix."""
+    now, bits = f"{time.time_ns() // 1_000_000:012x}", os.urandom(10).hex()
+    return f"{now[:8]}-{now[8:]}-7{bits[:3]}-{'89ab'[int(bits[3], 16) & 3]}{bits[4:7]}-{bits[7:19]}"

@@ -1,0 +1,104 @@
+"""Job definitions, which ``@sched.job`` returns."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, Generic, ParamSpec, Self, TypeVar, Unpack
+
+from ._codec import payload_fields
+from ._core import Core, Handler, keyed
+from ._handles import AsyncJobHandle, JobHandle
+from ._models import Json
+from ._options import JobOptions, PreparedJob, check_options, merge_options
+
+P = ParamSpec("P")
+
+# R is the job's result. T is what a direct call returns: R, or a coroutine that returns R.
+R = TypeVar("R")
+T = TypeVar("T")
+
+
+class Definition(Generic[P, R, T]):
+    def __init__(self, core: Core, handler: Handler, function: Callable[P, T], options: Json) -> None:
+        functools.update_wrapper(self, function, updated=())
+        self._core = core
+        self._handler = handler
+        self._function = function
+        self._options = options
+
+    @property
+    def type(self) -> str:
+        """The job type."""
+        return self._handler.type
+
+    def __call__(self, /, *args: P.args, **kwargs: P.kwargs) -> T:
+        """Calls the function directly, without a job."""
+        return self._function(*args, **kwargs)
+
+    def using(self, **options: Unpack[JobOptions]) -> Self:
+        """Returns a copy with more options: ``thumbnail.using(delay="5m").submit("a.png")``."""
+        merged = merge_options(self._options, check_options(options, JobOptions))
+        return self.__class__(self._core, self._handler, self._function, merged)
+
+    def prepare(self, /, *args: P.args, **kwargs: P.kwargs) -> PreparedJob[R]:
+        """Returns a job with these arguments without submitting it, for a continuation, batch or schedule."""
+        return self._prepare(args, kwargs)
+
+    def _prepare(self, args: tuple[Any, ...], kwargs: Mapping[str, Any]) -> PreparedJob[R]:
+        codec = self._handler.codec
+        payload = payload_fields(codec.dump_arguments(args, kwargs), None)
+        return PreparedJob(self.type, payload, self._options, codec.result)
+
+    def _prepare_each(self, arguments: Iterable[Mapping[str, Any]]) -> list[PreparedJob[R]]:
+        return [self._prepare((), each) for each in arguments]
+
+
+class JobDefinition(Definition[P, R, T]):
+    """A function that can run as a job. Its arguments are stored as a JSON object of up to 64 KiB."""
+
+    @property
+    def aio(self) -> AsyncJobDefinition[P, R, T]:
+        """The same definition with asynchronous methods."""
+        return AsyncJobDefinition(self._core, self._handler, self._function, self._options)
+
+    def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> JobHandle[R]:
+        """Submits a job with these arguments, and returns once it is durable. Concurrent calls share requests."""
+        return self._core.submit(self._prepare(args, kwargs), JobHandle)
+
+    def submit_many(self, arguments: Iterable[Mapping[str, Any]]) -> list[JobHandle[R]]:
+        """Submits one job per dictionary of arguments. Raises ``SubmitManyError`` if any job is rejected."""
+        return self._core.submit_many(self._prepare_each(arguments), JobHandle)
+
+    def set(self, key: str, /, *args: P.args, **kwargs: P.kwargs) -> JobHandle[R]:
+        """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
+        return self._core.submit(keyed(self._prepare(args, kwargs), key), JobHandle)
+
+    def handle(self, id: str) -> JobHandle[R]:
+        """Returns a handle for an existing job of this type, without sending a request."""
+        return JobHandle(self._core, {"id": id}, self._handler.codec.result)
+
+
+class AsyncJobDefinition(Definition[P, R, T]):
+    """The asynchronous form of ``JobDefinition``."""
+
+    @property
+    def sync(self) -> JobDefinition[P, R, T]:
+        """The same definition with blocking methods."""
+        return JobDefinition(self._core, self._handler, self._function, self._options)
+
+    async def submit(self, /, *args: P.args, **kwargs: P.kwargs) -> AsyncJobHandle[R]:
+        """Submits a job with these arguments, and returns once it is durable. Concurrent calls share requests."""
+        return await self._core.submit_async(self._prepare(args, kwargs), AsyncJobHandle)
+
+    async def submit_many(self, arguments: Iterable[Mapping[str, Any]]) -> list[AsyncJobHandle[R]]:
+        """Submits one job per dictionary of arguments. Raises ``SubmitManyError`` if any job is rejected."""
+        return await self._core.submit_many_async(self._prepare_each(arguments), AsyncJobHandle)
+
+    async def set(self, key: str, /, *args: P.args, **kwargs: P.kwargs) -> AsyncJobHandle[R]:
+        """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
+        return await self._core.submit_async(keyed(self._prepare(args, kwargs), key), AsyncJobHandle)
+
+    def handle(self, id: str) -> AsyncJobHandle[R]:
+        """Returns a handle for an existing job of this type, without sending a request."""
+        return AsyncJobHandle(self._core, {"id": id}, self._handler.codec.result)

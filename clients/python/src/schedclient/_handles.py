@@ -1,0 +1,126 @@
+"""Handles of submitted jobs."""
+
+from collections.abc import AsyncGenerator, AsyncIterator, Iterator
+from datetime import datetime
+from typing import Generic, TypeVar, cast
+
+from . import _io
+from ._codec import ValueCodec, typed_result
+from ._core import Core
+from ._errors import JobFailedError
+from ._models import JobInfo, JobState, Json
+from ._options import Duration, JobOptions, check_options
+from ._transport import segment
+
+R_co = TypeVar("R_co", covariant=True)
+
+
+class _Handle(Generic[R_co]):
+    __slots__ = ("_codec", "_core", "duplicate", "id", "state")
+
+    def __init__(self, core: Core, submitted: Json, codec: ValueCodec) -> None:
+        self._core = core
+        self._codec = codec
+        self.id: str = submitted["id"]
+        self.duplicate: bool = submitted.get("duplicate", False) or submitted.get("existing", False)
+        """True if the cluster already had this job, or another job with its unique key. The handle is for that job."""
+        self.state: JobState | None = JobState(submitted["state"]) if "state" in submitted else None
+        """The state in the latest response for this handle, or None before the first response."""
+
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}(id={self.id!r}, state={self.state}, duplicate={self.duplicate})"
+
+    @property
+    def _path(self) -> str:
+        return f"/v1/jobs/{segment(self.id)}"
+
+    def _parse(self, job: Json) -> JobInfo:
+        info = JobInfo.from_json(job)
+        self.state = info.state
+        return info
+
+    def _result_of(self, job: JobInfo) -> R_co:
+        if job.state is not JobState.SUCCEEDED:
+            raise JobFailedError(job)
+        return cast(R_co, typed_result(job.raw, self._codec))
+
+    async def _get(self) -> JobInfo:
+        return self._parse(await self._core.transport.call("GET", self._path))
+
+    async def _wait(self, timeout: float | None) -> JobInfo:
+        return await self._core.wait(self._path, self._parse, timeout)
+
+    def _watch(self) -> AsyncGenerator[JobInfo, None]:
+        return self._core.watch(self._path, self._parse)
+
+    async def _cancel(self, force: bool) -> JobState:
+        response = await self._core.transport.call("POST", "/v1/jobs:cancel", {"ids": [self.id], "force": force})
+        self.state = JobState(response["results"][0]["cancelled"]["state"])
+        return self.state
+
+    async def _reschedule(self, due: datetime | str | None, delay: Duration | None) -> JobState:
+        # A repeated request could run a job again that has become DEAD since the first request.
+        body = {"ids": [self.id], **check_options({"due": due, "delay": delay}, JobOptions)}
+        response = await self._core.transport.call("POST", "/v1/jobs:reschedule", body, idempotent=False)
+        self.state = JobState(response["results"][0]["changed"]["state"])
+        return self.state
+
+
+class JobHandle(_Handle[R_co]):
+    """Refers to a job in the cluster. Its methods raise ``SchedError`` if the cluster rejects a request."""
+
+    __slots__ = ()
+
+    def get(self) -> JobInfo:
+        """Returns the job as it is now."""
+        return _io.block_on(self._get())
+
+    def wait(self, timeout: float | None = None) -> JobInfo:
+        """Waits for any final state, through retries and outages. Raises TimeoutError after ``timeout`` seconds."""
+        return _io.block_on(self._wait(timeout))
+
+    def result(self, timeout: float | None = None) -> R_co:
+        """Waits like ``wait``, and returns the result. Otherwise raises ``JobFailedError`` or ``ResultError``."""
+        return self._result_of(self.wait(timeout))
+
+    def watch(self) -> Iterator[JobInfo]:
+        """Yields the job's state and progress until it finishes. Updates other than the last may be skipped."""
+        return _io.block_on_each(self._watch())
+
+    def cancel(self, *, force: bool = False) -> JobState:
+        """Cancels the job. A running handler is asked to stop and may still succeed, unless ``force`` is set."""
+        return _io.block_on(self._cancel(force))
+
+    def reschedule(self, *, due: datetime | str | None = None, delay: Duration | None = None) -> JobState:
+        """Changes the due time of a job that is not running. Default: now."""
+        return _io.block_on(self._reschedule(due, delay))
+
+
+class AsyncJobHandle(_Handle[R_co]):
+    """The asynchronous form of ``JobHandle``. Cancelling a task that waits for the job does not cancel the job."""
+
+    __slots__ = ()
+
+    async def get(self) -> JobInfo:
+        """Returns the job as it is now."""
+        return await _io.run(self._get())
+
+    async def wait(self, timeout: float | None = None) -> JobInfo:
+        """Waits for any final state, through retries and outages. Raises TimeoutError after ``timeout`` seconds."""
+        return await _io.run(self._wait(timeout))
+
+    async def result(self, timeout: float | None = None) -> R_co:
+        """Waits like ``wait``, and returns the result. Otherwise raises ``JobFailedError`` or ``ResultError``."""
+        return self._result_of(await self.wait(timeout))
+
+    def watch(self) -> AsyncIterator[JobInfo]:
+        """Yields the job's state and progress until it finishes. Updates other than the last may be skipped."""
+        return _io.run_each(self._watch())
+
+    async def cancel(self, *, force: bool = False) -> JobState:
+        """Cancels the job. A running handler is asked to stop and may still succeed, unless ``force`` is set."""
+        return await _io.run(self._cancel(force))
+
+    async def reschedule(self, *, due: datetime | str | None = None, delay: Duration | None = None) -> JobState:
+        """Changes the due time of a job that is not running. Default: now."""
+        return await _io.run(self._reschedule(due, delay))

@@ -1,0 +1,119 @@
+"""The background thread that performs all network I/O.
+
+The synchronous and asynchronous APIs share it, so submissions from any thread or event loop share requests, and a
+worker's heartbeats do not depend on the application's event loop. Handlers never run on it.
+"""
+
+import asyncio
+import atexit
+import contextvars
+import ctypes
+import os
+import threading
+from collections.abc import AsyncGenerator, AsyncIterator, Coroutine, Iterator
+from concurrent.futures import Future
+from typing import Any, TypeVar
+
+import aiohttp
+
+T = TypeVar("T")
+
+# Limits the length of one line of a server-sent event.
+_READ_BUFFER_BYTES = 1 << 20
+
+
+class IoThread:
+    def __init__(self) -> None:
+        self.loop = asyncio.new_event_loop()
+        self._session: aiohttp.ClientSession | None = None
+        threading.Thread(target=self.loop.run_forever, name="schedclient-io", daemon=True).start()
+
+    @property
+    def session(self) -> aiohttp.ClientSession:
+        """The connection pool of all clients. Use it only on this thread."""
+        if self._session is None or self._session.closed:
+            self._session = aiohttp.ClientSession(
+                connector=aiohttp.TCPConnector(limit=0),
+                cookie_jar=aiohttp.DummyCookieJar(),
+                timeout=aiohttp.ClientTimeout(total=None),
+                read_bufsize=_READ_BUFFER_BYTES,
+            )
+        return self._session
+
+    def start(self, coroutine: Coroutine[Any, Any, T]) -> Future[T]:
+        # An empty context keeps the caller's trace and job out of requests that it shares with other callers.
+        return contextvars.Context().run(asyncio.run_coroutine_threadsafe, coroutine, self.loop)
+
+    async def close_session(self) -> None:
+        if self._session is not None:
+            await self._session.close()
+
+
+_lock = threading.Lock()
+_current: IoThread | None = None
+
+
+def io_thread() -> IoThread:
+    """Returns this process's I/O thread, and starts it if necessary."""
+    global _current
+    if _current is None:
+        with _lock:
+            _current = _current or IoThread()
+    return _current
+
+
+def block_on(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Runs a coroutine on the I/O thread, and blocks until it finishes."""
+    future = io_thread().start(coroutine)
+    try:
+        return future.result()
+    finally:
+        future.cancel()
+
+
+async def run(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Runs a coroutine on the I/O thread. Cancelling the caller cancels it."""
+    return await asyncio.wrap_future(io_thread().start(coroutine))
+
+
+def block_on_each(items: AsyncGenerator[T, None]) -> Iterator[T]:
+    """Iterates over a generator that runs on the I/O thread."""
+    try:
+        while (item := block_on(_next(items))) is not None:
+            yield item
+    except GeneratorExit:
+        io_thread().start(items.aclose())
+        raise
+
+
+async def run_each(items: AsyncGenerator[T, None]) -> AsyncIterator[T]:
+    """Iterates over a generator that runs on the I/O thread."""
+    try:
+        while (item := await run(_next(items))) is not None:
+            yield item
+    except GeneratorExit:
+        io_thread().start(items.aclose())
+        raise
+
+
+async def _next(items: AsyncGenerator[T, None]) -> T | None:
+    return await anext(items, None)
+
+
+def _forget_parent() -> None:
+    global _current, _lock
+    if _current is not None:
+        # The parent's connections must never be finalized here, not even at exit: closing them would remove them from
+        # the selector, which both processes share.
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(_current))
+    _current, _lock = None, threading.Lock()
+
+
+@atexit.register
+def _close_connections() -> None:
+    if _current is not None:
+        block_on(_current.close_session())
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_forget_parent)

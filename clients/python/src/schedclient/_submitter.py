@@ -1,0 +1,154 @@
+"""Combines concurrent submissions into shared requests."""
+
+import asyncio
+import concurrent.futures
+import contextlib
+import contextvars
+import time
+from collections import defaultdict, deque
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from ._errors import INVALID_ARGUMENT, PERMISSION_DENIED, SchedError, error_from_json
+from ._io import IoThread
+from ._models import Json
+from ._transport import Transport, back_off
+
+# A lone job is sent immediately. Jobs that arrive while this many requests are in flight share the next request.
+MAX_REQUESTS = 2
+MAX_JOBS_PER_REQUEST = 1_000
+MAX_BYTES_PER_REQUEST = 2 << 20
+
+Outcome = Json | SchedError
+
+
+@dataclass(slots=True)
+class _Submission:
+    job: bytes
+    future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]
+    deadline: float
+
+
+class Submitter:
+    """Every job has an ID, so any request can be repeated."""
+
+    def __init__(self, transport: Transport, io: IoThread) -> None:
+        self.io = io
+        self._transport = transport
+        self._waiting: deque[_Submission] = deque()
+        self._requests: set[asyncio.Task[None]] = set()
+        self._will_dispatch = False
+
+    def submit(self, job: bytes) -> Outcome:
+        future = concurrent.futures.Future[Outcome]()
+        self._enqueue(job, future)
+        return future.result()
+
+    def submit_async(self, job: bytes) -> asyncio.Future[Outcome]:
+        future: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
+        self._enqueue(job, future)
+        return future
+
+    async def submit_many(self, jobs: Sequence[bytes]) -> list[Outcome]:
+        """Submits jobs in order, one request at a time, so that other callers need not wait for all of them."""
+        outcomes: list[Outcome] = []
+        remaining = deque(jobs)
+        while remaining:
+            count = _count_that_fits([len(remaining[i]) for i in range(min(len(remaining), MAX_JOBS_PER_REQUEST))])
+            chunk = [remaining.popleft() for _ in range(count)]
+            sent = await self._send(chunk, time.monotonic() + self._transport.timeout)
+            outcomes += sent
+
+            # Without this, an unreachable cluster would cost one timeout per request.
+            if isinstance(last := sent[-1], SchedError) and last.transient:
+                return outcomes + [last] * len(remaining)
+        return outcomes
+
+    def _enqueue(self, job: bytes, future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]) -> None:
+        self._waiting.append(_Submission(job, future, time.monotonic() + self._transport.timeout))
+        if not self._will_dispatch:
+            self._will_dispatch = True
+            self.io.loop.call_soon_threadsafe(self._dispatch, context=contextvars.Context())
+
+    def _dispatch(self, finished: asyncio.Task[None] | None = None) -> None:
+        if finished is not None:
+            self._requests.discard(finished)
+
+        # The flag is cleared before the queue is read, so that no lock is needed to avoid a lost wakeup.
+        self._will_dispatch = False
+        while self._waiting and len(self._requests) < MAX_REQUESTS:
+            if chunk := self._take():
+                request = asyncio.create_task(self._complete(chunk))
+                self._requests.add(request)
+                request.add_done_callback(self._dispatch)
+        if len(self._requests) == MAX_REQUESTS:
+            self._will_dispatch = True
+
+    def _take(self) -> list[_Submission]:
+        sizes = [len(self._waiting[i].job) for i in range(min(len(self._waiting), MAX_JOBS_PER_REQUEST))]
+        taken = [self._waiting.popleft() for _ in range(_count_that_fits(sizes))]
+        return [each for each in taken if not each.future.cancelled()]
+
+    async def _complete(self, chunk: list[_Submission]) -> None:
+        try:
+            outcomes = await self._send([each.job for each in chunk], chunk[-1].deadline)
+        except Exception as error:  # No caller may be left waiting.
+            outcomes = [SchedError(f"The submission failed unexpectedly: {error!r}")] * len(chunk)
+
+        # Waking another thread is expensive, so each event loop is woken only once.
+        by_loop: defaultdict[asyncio.AbstractEventLoop, list[tuple[asyncio.Future[Outcome], Outcome]]]
+        by_loop = defaultdict(list)
+        for each, outcome in zip(chunk, outcomes, strict=True):
+            if isinstance(each.future, concurrent.futures.Future):
+                each.future.set_result(outcome)
+            else:
+                by_loop[each.future.get_loop()].append((each.future, outcome))
+        for loop, results in by_loop.items():
+            with contextlib.suppress(RuntimeError):  # The caller's event loop is closed.
+                loop.call_soon_threadsafe(_set_results, results)
+
+    async def _send(self, jobs: Sequence[bytes], deadline: float) -> list[Outcome]:
+        """Returns each job's outcome. Jobs with transient errors are resent until the deadline."""
+        outcomes = await self._send_once(jobs, deadline)
+        failures = 0
+        while time.monotonic() < deadline:
+            again = [i for i, outcome in enumerate(outcomes) if isinstance(outcome, SchedError) and outcome.transient]
+            if not again:
+                break
+            await back_off(failures)
+            failures += 1
+            for i, outcome in zip(again, await self._send_once([jobs[i] for i in again], deadline), strict=True):
+                outcomes[i] = outcome
+        return outcomes
+
+    async def _send_once(self, jobs: Sequence[bytes], deadline: float) -> list[Outcome]:
+        body = b'{"jobs":[%b]}' % b",".join(jobs)
+        try:
+            response = await self._transport.call("POST", "/v1/jobs:submit", body, timeout=deadline - time.monotonic())
+        except SchedError as error:
+            is_caused_by_a_job = error.code in (INVALID_ARGUMENT, PERMISSION_DENIED)
+            if len(jobs) == 1 or not (is_caused_by_a_job or error.reason == "MESSAGE_TOO_LARGE"):
+                return [error] * len(jobs)
+
+            # One malformed job fails the whole request. Bisect, so that it does not fail the jobs of other callers.
+            half = len(jobs) // 2
+            return await self._send_once(jobs[:half], deadline) + await self._send_once(jobs[half:], deadline)
+        return [
+            error_from_json(result["error"]) if "error" in result else result["submitted"]
+            for _, result in zip(jobs, response["results"], strict=True)
+        ]
+
+
+def _count_that_fits(sizes: Sequence[int]) -> int:
+    total = 0
+    for count, size in enumerate(sizes):
+        total += size
+        if total > MAX_BYTES_PER_REQUEST:
+            return max(count, 1)
+    return len(sizes)
+
+
+def _set_results(results: list[tuple[asyncio.Future[Outcome], Outcome]]) -> None:
+    for future, outcome in results:
+        if not future.done():
+            future.set_result(outcome)

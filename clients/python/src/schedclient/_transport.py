@@ -1,0 +1,223 @@
+"""Sends HTTP requests, with retries and failover between nodes. Its coroutines run on the I/O thread."""
+
+import asyncio
+import json
+import os
+import random
+import secrets
+import time
+from collections.abc import AsyncGenerator, Awaitable, Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, TypeVar
+from urllib.parse import quote, urlencode, urlsplit
+
+import aiohttp
+from yarl import URL
+
+from ._codec import encode_request
+from ._errors import RESOURCE_EXHAUSTED, UNAVAILABLE, UNKNOWN, SchedError, error_from_json
+from ._io import io_thread
+from ._models import Json
+
+T = TypeVar("T")
+
+# The timeout of one attempt. A long poll adds its wait time.
+RESPONSE_SECONDS = 15.0
+
+# A node that has not responded for this long gets a health check, with a timeout of half this duration.
+SILENCE_SECONDS = 2.0
+
+# A node that fails the health check is tried last for this long.
+AVOID_SECONDS = 30.0
+
+# A stream that is silent for this long is reopened, in case its connection was dropped.
+STREAM_IDLE_SECONDS = 60.0
+
+_NETWORK_ERRORS = (aiohttp.ClientError, OSError)
+_CODES = {429: RESOURCE_EXHAUSTED, 502: UNAVAILABLE, 503: UNAVAILABLE, 504: UNAVAILABLE}
+
+
+def segment(name: str) -> str:
+    """Encodes a name as one segment of a path."""
+    if not name:
+        raise ValueError("An ID, key or name must not be empty.")
+    return quote(name, safe="")
+
+
+async def back_off(failures: int) -> None:
+    await asyncio.sleep(min(0.05 * 2 ** min(failures, 5), 1) * random.uniform(0.5, 1))
+
+
+@dataclass
+class _Node:
+    url: str
+    avoided_until: float = 0
+    probe: asyncio.Task[bool] | None = None
+    probed_at: float = 0
+
+
+class Transport:
+    def __init__(self, urls: Sequence[str], token: str | None, namespace: str | None, timeout: float) -> None:
+        urls = urls or (os.environ.get("SCHED_ENDPOINTS") or "http://127.0.0.1:7070").split(",")
+        self.urls = [_check_url(url) for url in urls]
+        self.token = token or os.environ.get("SCHED_TOKEN", "")
+        self.token_file = "" if token else os.environ.get("SCHED_TOKEN_FILE", "")
+        self.namespace = namespace or os.environ.get("SCHED_NAMESPACE", "")
+        self.timeout = timeout
+        self._nodes = [_Node(url) for url in self.urls]
+        self._node = self._nodes[0]
+
+    async def call(
+        self,
+        method: str,
+        path: str,
+        body: object = None,
+        *,
+        timeout: float | None = None,
+        wait: float = 0,
+        idempotent: bool = True,
+    ) -> Json:
+        """Sends a request. Transient failures are retried on the next node until the timeout.
+
+        Args:
+            body: A JSON value, or encoded JSON.
+            wait: How long the cluster may hold the request, in seconds.
+            idempotent: False if the request must not be repeated after a lost response.
+        """
+        deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
+        data = body if body is None or isinstance(body, bytes) else encode_request(body)
+
+        # All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
+        headers = self._headers() | {"sched-call": str(secrets.randbits(62))}
+        failures = 0
+        while True:
+            node = self._node
+            try:
+                response = self._read(node, method, path, data, headers)
+                return await self._while_alive(node, response, RESPONSE_SECONDS + wait)
+            except SchedError as error:
+                if not error.transient:
+                    raise
+                self._fail_over(node)
+                if not idempotent and not _was_not_applied(error):
+                    message = f"The change may have been applied. Check before you retry. {error}"
+                    raise SchedError(message, error.reason, error.metadata, error.code) from error
+                if time.monotonic() >= deadline:
+                    raise
+            await back_off(failures)
+            failures += 1
+
+    async def events(self, path: str) -> AsyncGenerator[Json, None]:
+        """Yields the server-sent events of one request. The caller reconnects after a transient error."""
+        node = self._node
+        try:
+            opening = self._open(node, "GET", path, None, self._headers() | {"accept": "text/event-stream"})
+            async with await self._while_alive(node, opening, RESPONSE_SECONDS) as response:
+                event = b""
+                while line := await self._while_alive(node, response.content.readline(), STREAM_IDLE_SECONDS):
+                    field, _, value = line.partition(b":")
+                    if field == b"event":
+                        event = value.strip()
+                    elif field == b"data" and line.endswith(b"\n"):
+                        if event == b"error":
+                            raise error_from_json(json.loads(value))
+                        yield json.loads(value)
+        except SchedError as error:
+            if error.transient:
+                self._fail_over(node)
+            raise
+
+    async def _read(self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]) -> Json:
+        async with await self._open(node, method, path, data, headers) as response:
+            try:
+                result: Json = json.loads(await response.read())
+            except ValueError:
+                raise _unexpected_response(node, response.status) from None
+            return result
+
+    async def _open(
+        self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]
+    ) -> aiohttp.ClientResponse:
+        if self.namespace:
+            path += ("&" if "?" in path else "?") + urlencode({"namespace": self.namespace})
+
+        # Redirects are not followed, because the API token is only for this URL.
+        response = await io_thread().session.request(
+            method, URL(node.url + path, encoded=True), data=data, headers=headers, allow_redirects=False
+        )
+        if response.status == 200:
+            return response
+        async with response:
+            try:
+                error = error_from_json(json.loads(await response.read()))
+            except (ValueError, KeyError, TypeError):
+                raise _unexpected_response(node, response.status) from None
+            if error.code == UNKNOWN:
+                error.code = _CODES.get(response.status, UNKNOWN)
+            raise error
+
+    async def _while_alive(self, node: _Node, operation: Awaitable[T], timeout: float) -> T:
+        """Waits for an operation, but gives up early on a node that is frozen while its connections stay open."""
+        task = asyncio.ensure_future(operation)
+        try:
+            async with asyncio.timeout(timeout):
+                while len(self._nodes) > 1 and not (await asyncio.wait([task], timeout=SILENCE_SECONDS))[0]:
+                    if not await self._is_alive(node) and not task.done():
+                        raise TimeoutError
+                return await task
+        except _NETWORK_ERRORS as error:
+            raise SchedError(f"{node.url} is not responding: {str(error) or 'timeout'}.", code=UNAVAILABLE) from error
+        finally:
+            task.cancel()
+
+    async def _is_alive(self, node: _Node) -> bool:
+        # All waiting requests share one health check.
+        if node.probe is None or time.monotonic() - node.probed_at > SILENCE_SECONDS:
+            node.probe, node.probed_at = asyncio.create_task(self._probe(node)), time.monotonic()
+        return await asyncio.shield(node.probe)
+
+    async def _probe(self, node: _Node) -> bool:
+        try:
+            async with asyncio.timeout(SILENCE_SECONDS / 2):
+                async with io_thread().session.get(f"{node.url}/health/live", allow_redirects=False):
+                    return True
+        except _NETWORK_ERRORS:
+            node.avoided_until = time.monotonic() + AVOID_SECONDS
+            return False
+
+    def _fail_over(self, failed: _Node) -> None:
+        if self._node is failed:
+            after, now = self._nodes.index(failed) + 1, time.monotonic()
+            others = self._nodes[after:] + self._nodes[: after - 1]
+            self._node = min(others, key=lambda node: node.avoided_until > now, default=failed)
+
+    def _headers(self) -> dict[str, str]:
+        headers = {"content-type": "application/json", "sched-client": "schedclient-python"}
+        try:
+            # The file is read for every request, so that the API token can be rotated.
+            token = Path(self.token_file).read_text("utf-8").strip() if self.token_file else self.token
+        except OSError as error:
+            raise SchedError(f"Cannot read the file in SCHED_TOKEN_FILE: {error}.") from error
+        if token:
+            headers["authorization"] = f"Bearer {token}"
+        return headers
+
+
+def _check_url(url: Any) -> str:
+    if not isinstance(url, str):
+        raise TypeError(f"Pass each node URL as a separate string, not {url!r}.")
+    parts = urlsplit(url.strip())
+    if parts.scheme not in ("http", "https") or not parts.hostname:
+        raise ValueError(f"'{url}' is not a valid node URL. Use http://HOST:PORT or https://HOST:PORT.")
+    return url.strip().rstrip("/")
+
+
+def _unexpected_response(node: _Node, status: int) -> SchedError:
+    message = f"{node.url} returned HTTP {status} without an API response. Is this a node's API URL?"
+    return SchedError(message, code=_CODES.get(status, UNKNOWN))
+
+
+def _was_not_applied(error: SchedError) -> bool:
+    is_refused = isinstance(error.__cause__, aiohttp.ClientConnectorError)
+    return is_refused or error.code == RESOURCE_EXHAUSTED or error.reason in ("NO_LEADER", "NOT_LEADER", "DISK_HUNG")

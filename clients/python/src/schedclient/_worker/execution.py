@@ -1,0 +1,162 @@
+"""Runs handlers, in threads or on the application's event loop, and converts their outcomes to acks."""
+
+import asyncio
+import contextlib
+import contextvars
+import inspect
+import queue
+import threading
+import traceback
+from collections.abc import Awaitable, Callable
+from concurrent.futures import Future
+from typing import Any
+
+from .. import _tracing
+from .._codec import UNSTORED_RESULT, encode_request, escape_surrogates, read_payload, to_json
+from .._core import Handler
+from .._errors import Fail, Snooze
+from .._models import Json
+from .context import CURRENT_JOB
+from .lease import Lease
+from .settings import log
+
+# The cluster stores only a few KiB of a result or an error, so longer text need not be sent.
+MAX_TEXT_CHARS = 32_000
+
+
+class ThreadPool:
+    """Reuses threads, and starts another whenever all are busy. Unlike ThreadPoolExecutor's, they never delay exit."""
+
+    def __init__(self) -> None:
+        self._calls: queue.SimpleQueue[tuple[Callable[[], Json | None], Future[Json | None]] | None]
+        self._calls = queue.SimpleQueue()
+        self._idle = threading.Semaphore(0)
+
+    def submit(self, call: Callable[[], Json | None], future: Future[Json | None]) -> None:
+        if not self._idle.acquire(blocking=False):
+            threading.Thread(target=self._serve, name="schedclient-handler", daemon=True).start()
+        self._calls.put((call, future))
+
+    def close(self) -> None:
+        self._calls.put(None)
+
+    def _serve(self) -> None:
+        while item := self._calls.get():
+            call, future = item
+            result = call()
+            self._idle.release()
+            future.set_result(result)
+        self._calls.put(None)
+
+
+class Execution:
+    """One call of a handler. ``ack`` completes when it returns, with None if the lease did not allow it to start."""
+
+    def __init__(self, handler: Handler, lease: Lease, loop: asyncio.AbstractEventLoop) -> None:
+        self.ack = Future[Json | None]()
+        self.ack.set_running_or_notify_cancel()
+        self._handler = handler
+        self._lease = lease
+        self._loop = loop
+        self._task: asyncio.Task[Any] | None = None
+        self._is_awaiting = False
+
+    @property
+    def is_on_loop(self) -> bool:
+        """Whether the handler has started on the event loop and has not returned."""
+        return self._is_awaiting
+
+    def start(self, threads: ThreadPool, context: contextvars.Context) -> None:
+        if self._handler.is_coroutine:
+            self._loop.call_soon_threadsafe(self._create_task, context=context)
+        else:
+            threads.submit(lambda: context.run(self._run_function), self.ack)
+
+    def cancel(self) -> None:
+        """Cancels a coroutine. A function can only observe ``JobContext.cancelled``."""
+        with contextlib.suppress(RuntimeError):  # The application has closed its event loop.
+            self._loop.call_soon_threadsafe(self._cancel_task)
+
+    def _create_task(self) -> None:
+        self._task = self._loop.create_task(self._run_coroutine(), name=f"job {self._lease.context.id}")
+        self._task.add_done_callback(lambda task: self.ack.set_result(None if task.cancelled() else task.result()))
+
+    def _cancel_task(self) -> None:
+        if self._task is not None and self._is_awaiting:
+            self._task.cancel()
+
+    async def _run_coroutine(self) -> Json | None:
+        if not self._lease.may_start():
+            return None
+        with self._scope():
+            try:
+                return self._success(await self._await(self._call()))
+            except BaseException as error:  # Even sys.exit() ends only the job.
+                return self._failure(error)
+
+    def _run_function(self) -> Json | None:
+        if not self._lease.may_start():
+            return None
+        with self._scope():
+            try:
+                result = self._call()
+                if inspect.isawaitable(result):  # A decorator has hidden that the handler is a coroutine function.
+                    result = asyncio.run_coroutine_threadsafe(self._await(result), self._loop).result()
+                return self._success(result)
+            except BaseException as error:
+                return self._failure(error)
+
+    async def _await(self, awaitable: Awaitable[Any]) -> Any:
+        self._task, self._is_awaiting = asyncio.current_task(), True
+        if self._lease.context.cancelled and not self._handler.is_coroutine:
+            self._cancel_task()
+        try:
+            return await awaitable
+        finally:
+            self._is_awaiting = False
+
+    def _call(self) -> Any:
+        return self._handler.codec.call(read_payload(self._lease.job))
+
+    def _scope(self) -> contextlib.AbstractContextManager[Any]:
+        CURRENT_JOB.set(self._lease.context)
+        return _tracing.run_span(self._lease.job, self._lease.context.queue)
+
+    def _success(self, result: Any) -> Json:
+        if result is None:
+            return {"success": None}
+        try:
+            return {"success": to_json(self._handler.codec.result.dump(result))[:MAX_TEXT_CHARS]}
+        except Exception as error:  # The work is done, so it must not be repeated.
+            log.warning("The result of job %s could not be stored: %s", self._lease.context.id, error)
+            return {"success": _shorten(f"{UNSTORED_RESULT}{error}")}
+
+    def _failure(self, error: BaseException) -> Json:
+        """Never raises, because the slot would stay in use."""
+        try:
+            if isinstance(error, Snooze):
+                encode_request(error.delay)
+                return {"snooze": error.delay}
+            if isinstance(error, SystemExit) and not error.code:
+                return {"success": None}
+            _tracing.record_failure(error)
+            if isinstance(error, Fail):
+                return {"fail": _shorten(str(error) or "Fail")}
+        except Exception as invalid:
+            error = invalid
+
+        frames = error.__traceback__
+        while frames and frames.tb_next and frames.tb_frame.f_globals.get("__name__", "").startswith("schedclient."):
+            frames = frames.tb_next
+        text = _shorten("".join(traceback.format_exception(type(error), error, frames)))
+        context = self._lease.context
+        if context.cancelled:
+            log.warning("Job %s was stopped: %s.", context.id, context.stop_reason)
+            return self._lease.interrupted(f"\n{text}")
+        log.error("Job %s has failed.", context.id, exc_info=(type(error), error, frames))
+        return {"retry": text}
+
+
+def _shorten(text: str) -> str:
+    half = MAX_TEXT_CHARS // 2
+    return escape_surrogates(text if len(text) <= MAX_TEXT_CHARS else f"{text[:half]}\n...\n{text[-half:]}")

@@ -1,0 +1,98 @@
+"""The resources that all queues of a worker share. It is used on the I/O thread."""
+
+import asyncio
+import contextvars
+import time
+
+from .._core import Handler
+from .._models import Json
+from .execution import Execution, ThreadPool
+from .keep_alive import KeepAlive
+from .lease import Lease
+from .settings import WorkerSettings, log
+
+# An event loop that is unresponsive for this long is reported.
+BLOCKED_SECONDS = 5.0
+
+
+class HandlerHost:
+    """Runs handlers, and replaces the slots of handlers that do not stop."""
+
+    def __init__(self, settings: WorkerSettings, keep_alive: KeepAlive) -> None:
+        """Captures the caller's event loop and context variables for the handlers."""
+        self.settings = settings
+        self.keep_alive = keep_alive
+        self.threads = ThreadPool()
+        self.stopping = asyncio.Event()
+        self.exhausted = asyncio.Event()
+        self.lost: set[Execution] = set()
+        self._loop = asyncio.get_running_loop()
+        self._context = contextvars.copy_context()
+        self._probe: asyncio.Future[None] | None = None
+
+    async def execute(self, handler: Handler, lease: Lease) -> Json | None:
+        """Returns the handler's ack, or None if the lease did not allow it to start."""
+        execution = Execution(handler, lease, self._loop)
+        execution.start(self.threads, self._context.copy())
+        ack = asyncio.wrap_future(execution.ack)
+        stop = asyncio.create_task(lease.stop_requested.wait())
+        await asyncio.wait((ack, stop), return_when=asyncio.FIRST_COMPLETED)
+        stop.cancel()
+        if not ack.done():
+            execution.cancel()
+            await asyncio.wait([ack], timeout=self.settings.stop_grace)
+        if ack.done():
+            return ack.result()
+
+        ack.add_done_callback(lambda _: self.lost.discard(execution))
+        self._lose_slot(execution, lease)
+        return lease.interrupted(f"The handler did not stop within {self.settings.stop_grace:g} s; its slot is lost.")
+
+    async def loop_responds(self, timeout: float) -> bool:
+        """Whether the application's event loop runs a callback within the timeout."""
+        if self._probe is None or self._probe.done():
+            io_loop = asyncio.get_running_loop()
+            self._probe = probe = io_loop.create_future()
+            try:
+                self._loop.call_soon_threadsafe(io_loop.call_soon_threadsafe, probe.set_result, None)
+            except RuntimeError:  # The application has closed its event loop without stopping the worker.
+                self.stopping.set()
+        return bool((await asyncio.wait([self._probe], timeout=timeout))[0])
+
+    async def watch_loop(self) -> None:
+        """Reports a blocked event loop. If a handler that cannot be stopped may be blocking it, all slots are lost."""
+        while True:
+            await asyncio.sleep(BLOCKED_SECONDS / 5)
+            since = time.monotonic()
+            if await self.loop_responds(BLOCKED_SECONDS):
+                continue
+            log.warning(
+                "The event loop has been blocked for %g s. Running jobs keep their leases, but no new job starts. "
+                "Move blocking code to a 'def' handler or to asyncio.to_thread().",
+                BLOCKED_SECONDS,
+            )
+            while not await self.loop_responds(BLOCKED_SECONDS):
+                if any(execution.is_on_loop for execution in self.lost):
+                    log.critical("The event loop is still blocked, and a coroutine on it cannot be cancelled.")
+                    self._exhaust()
+                    return
+            log.warning("The event loop was blocked for %.0f s.", time.monotonic() - since)
+
+    def _lose_slot(self, execution: Execution, lease: Lease) -> None:
+        self.lost.add(execution)
+        limit = self.settings.max_lost_slots
+        log.error(
+            "Lost a slot: job %s of type '%s' did not stop within %g s of %s. %d are lost; the worker exits at %d.",
+            lease.context.id,
+            lease.context.type,
+            self.settings.stop_grace,
+            lease.context.stop_reason,
+            len(self.lost),
+            limit,
+        )
+        if len(self.lost) >= limit:
+            self._exhaust()
+
+    def _exhaust(self) -> None:
+        self.exhausted.set()
+        self.stopping.set()

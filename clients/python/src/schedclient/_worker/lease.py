@@ -1,0 +1,175 @@
+"""The requests for one leased job: heartbeats, output and the ack. They run on the I/O thread."""
+
+import asyncio
+import base64
+import contextlib
+import re
+import time
+from dataclasses import asdict
+
+from .._codec import UNSTORED_RESULT
+from .._errors import INVALID_ARGUMENT, SchedError
+from .._models import Json
+from .._transport import Transport, back_off
+from . import settings
+from .context import JobContext, StopReason
+from .settings import log
+
+# The job was reassigned or has finished.
+LOST_REASONS = ("LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED")
+
+OUTPUT_CHUNK_BYTES = 60_000
+
+# How long one heartbeat or ack is retried before the worker reconsiders it.
+RETRY_SECONDS = 5.0
+
+# The minimum interval between two reports of progress or output.
+REPORT_SECONDS = 0.25
+
+_UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
+
+
+class Lease:
+    def __init__(self, transport: Transport, job: Json, queue: str, requested_at: float) -> None:
+        self.job = job
+        self.name: str = job["lease"]
+        self.context = JobContext(job, queue, self._request_report)
+        self.stop_requested = asyncio.Event()
+        self._transport = transport
+        self._loop = asyncio.get_running_loop()
+        self._path = f"/v1/leases/{self.name}"
+        self._confirmed_at = requested_at
+        self._heartbeat_failures = 0
+        self._run_timeout = _seconds(job.get("run_timeout", ""))
+        self._deadline = time.monotonic() + self._run_timeout if self._run_timeout else None
+        self._has_report = False
+        self._heartbeat_due = asyncio.Event()
+        self._output_due = asyncio.Event()
+        self._output_lock = asyncio.Lock()
+        self._output_stored = 0
+        if job.get("cancelling"):
+            self.stop(StopReason.CANCELLED)
+
+    def may_start(self) -> bool:
+        """Whether the lease is certainly still held. The handler's own thread calls this just before it starts."""
+        is_recent = time.monotonic() - self._confirmed_at < settings.SESSION_TTL_SECONDS / 2
+        return is_recent and not self.context.cancelled
+
+    def stop(self, reason: StopReason) -> None:
+        if self.context.stop_reason is None:
+            self.context.stop_reason = reason
+            self.context._stopped.set()
+            self.stop_requested.set()
+
+    def interrupted(self, detail: str = "") -> Json:
+        """Returns the ack for a handler that was asked to stop and did not succeed."""
+        reason = self.context.stop_reason
+        if reason is StopReason.RUN_TIMEOUT:
+            # The cluster recognizes a timeout by this prefix.
+            return {"retry": f"RUN_TIMEOUT: it ran for longer than {self._run_timeout:g} s. {detail}".rstrip()}
+        return {"retry": f"{reason}: the handler was asked to stop. {detail}".rstrip()}
+
+    async def maintain(self, heartbeat_interval: float) -> None:
+        """Sends heartbeats and output, and enforces the run timeout, until it is cancelled."""
+        async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(self._send_heartbeats(heartbeat_interval))
+            tasks.create_task(self._stream_output())
+            if self._deadline is not None:
+                await asyncio.sleep(self._deadline - time.monotonic())
+                self.stop(StopReason.RUN_TIMEOUT)
+
+    async def heartbeat(self) -> None:
+        sent_at, body = time.monotonic(), {"heartbeat": True}
+        progress = self.context._progress
+        try:
+            response = await self._transport.call(
+                "POST", self._path, body | ({"progress": asdict(progress)} if progress else {}), timeout=RETRY_SECONDS
+            )
+        except SchedError as error:
+            # One failure proves nothing: this process may have been paused while the keep-alive process was not.
+            self._heartbeat_failures += 1
+            is_expired = time.monotonic() - self._confirmed_at > settings.SESSION_TTL_SECONDS
+            if error.reason in LOST_REASONS or (is_expired and self._heartbeat_failures > 1):
+                self.stop(StopReason.LEASE_LOST)
+            return
+        self._confirmed_at, self._heartbeat_failures = sent_at, 0
+        if response.get("cancelling"):
+            # The cluster starts the run timeout slightly earlier than this worker does.
+            is_timeout = self._deadline is not None and time.monotonic() > self._deadline - 0.5
+            self.stop(StopReason.RUN_TIMEOUT if is_timeout else StopReason.CANCELLED)
+
+    async def acknowledge(self, ack: Json, stopping: asyncio.Event) -> None:
+        """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
+        await self._send_output()
+        give_up_at = time.monotonic() + settings.SESSION_TTL_SECONDS
+        is_replaced = False
+        while True:
+            try:
+                await self._transport.call("POST", self._path, ack, timeout=RETRY_SECONDS)
+                return
+            except SchedError as error:
+                if error.reason == "ALREADY_ACKED":
+                    return
+                log.warning("The ack for job %s was not accepted: %s", self.context.id, error)
+                if error.reason in LOST_REASONS or (stopping.is_set() and time.monotonic() > give_up_at):
+                    return
+                if not is_replaced and (error.code == INVALID_ARGUMENT or error.reason == "MESSAGE_TOO_LARGE"):
+                    ack, is_replaced = _without_content(ack, error), True
+                    continue
+            await back_off(5)
+
+    def _request_report(self) -> None:
+        if not self._has_report:
+            self._has_report = True
+            self._loop.call_soon_threadsafe(self._report)
+
+    def _report(self) -> None:
+        self._has_report = False
+        self._output_due.set()
+        if self.context._progress is not None:
+            self._heartbeat_due.set()
+
+    async def _send_heartbeats(self, interval: float) -> None:
+        while True:
+            with contextlib.suppress(TimeoutError):
+                await asyncio.wait_for(self._heartbeat_due.wait(), interval)
+            self._heartbeat_due.clear()
+            await self.heartbeat()
+            await asyncio.sleep(min(REPORT_SECONDS, interval))
+
+    async def _stream_output(self) -> None:
+        while True:
+            await self._output_due.wait()
+            self._output_due.clear()
+            await self._send_output()
+            await asyncio.sleep(REPORT_SECONDS)
+
+    async def _send_output(self) -> None:
+        session, fencing_token, job_seq = self.name.split(".")
+        output = self.context._output
+        async with self._output_lock:
+            # The stored length is -1 once the lease is lost, and may decrease after a leader change.
+            while 0 <= (offset := self._output_stored) < len(output):
+                data = base64.b64encode(output[offset : offset + OUTPUT_CHUNK_BYTES]).decode()
+                piece = {"job_seq": job_seq, "fencing_token": fencing_token, "offset": offset, "data_base64": data}
+                try:
+                    response = await self._transport.call(
+                        "POST", f"/v1/sessions/{session}/output", {"pieces": [piece]}, timeout=15
+                    )
+                except SchedError as error:
+                    log.warning("The output of job %s could not be stored: %s", self.context.id, error)
+                    return
+                self._output_stored = int(response["lengths"][0])
+                if self._output_stored == offset:
+                    return
+
+
+def _without_content(ack: Json, error: SchedError) -> Json:
+    """The handler has already run, so the replacement keeps its outcome and drops only what the cluster rejected."""
+    if "success" in ack:
+        return {"success": f"{UNSTORED_RESULT}{error}"}
+    return {"fail" if "fail" in ack else "retry": f"The handler's outcome could not be stored: {error}"}
+
+
+def _seconds(duration: str) -> float:
+    return sum(float(count) * _UNIT_SECONDS[unit] for count, unit in re.findall(r"([\d.]+)(ms|[smhd])", duration))

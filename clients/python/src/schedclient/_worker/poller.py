@@ -1,0 +1,117 @@
+"""Polls one queue, and supervises its jobs from lease to ack. It runs on the I/O thread."""
+
+import asyncio
+import os
+import platform
+import time
+import uuid
+
+from .._core import Core, Handler
+from .._errors import SchedError
+from .._models import Json
+from .._transport import back_off, segment
+from . import settings
+from .context import StopReason
+from .host import HandlerHost
+from .lease import Lease
+from .settings import log
+
+MAX_JOBS_PER_POLL = 100
+
+
+class QueuePoller:
+    def __init__(self, core: Core, host: HandlerHost, queue: str) -> None:
+        self._core = core
+        self._host = host
+        self._queue = queue
+        self._path = f"/v1/queues/{segment(queue)}:poll"
+        self._session = str(uuid.uuid4())
+        self._is_interrupted = False
+
+        # A lease stays here until its ack is decided, so the cluster never redelivers a job that has run.
+        self._leases: dict[str, Lease] = {}
+        self._lease_ended = asyncio.Event()
+
+        # A revoked lease frees its slot in the cluster before its handler returns, so slots are also counted here.
+        self._slots = asyncio.Semaphore(host.settings.slots)
+
+    async def run(self) -> None:
+        """Polls until the worker stops, and then waits for the jobs."""
+        async with asyncio.TaskGroup() as jobs:
+            polled_at = time.monotonic()
+            while await self._wait_for_capacity():
+                requested_at = time.monotonic()
+                try:
+                    response = await self._poll()
+                except SchedError as error:
+                    log.warning("Cannot poll queue %s: %s", self._queue, error)
+                    if self._leases and time.monotonic() - polled_at > settings.SESSION_TTL_SECONDS:
+                        # An expired session can still report successes, but only until its ID is used again.
+                        self._session, polled_at = str(uuid.uuid4()), time.monotonic()
+                    await asyncio.sleep(settings.POLL_SECONDS)
+                    continue
+                polled_at = time.monotonic()
+                for job in response["jobs"]:
+                    if job["lease"] not in self._leases:
+                        lease = self._leases[job["lease"]] = Lease(self._core.transport, job, self._queue, requested_at)
+                        jobs.create_task(self._supervise(lease))
+                if response.get("stop"):
+                    log.info("An operator has drained this worker.")
+                    self._host.stopping.set()
+
+    def interrupt(self) -> None:
+        """Asks all handlers to stop."""
+        self._is_interrupted = True
+        for lease in self._leases.values():
+            lease.stop(StopReason.WORKER_STOPPING)
+
+    async def _wait_for_capacity(self) -> bool:
+        """Returns False if the worker is stopping. No job is leased while the event loop could not start it."""
+        while len(self._leases) >= self._host.settings.slots:
+            self._lease_ended.clear()
+            await self._lease_ended.wait()
+        while not self._host.stopping.is_set():
+            if await self._host.loop_responds(settings.POLL_SECONDS):
+                return not self._host.stopping.is_set()
+        return False
+
+    async def _poll(self) -> Json:
+        request = {
+            "session": self._session,
+            "worker": f"{platform.node()}-{os.getpid()}",
+            "version": os.environ.get("SCHED_WORKER_VERSION", ""),
+            "max": min(self._host.settings.slots - len(self._leases), MAX_JOBS_PER_POLL),
+            "wait": f"{settings.POLL_SECONDS}s",
+            "session_ttl": f"{settings.SESSION_TTL_SECONDS}s",
+            "held_leases": list(self._leases),
+        }
+        return await self._core.transport.call("POST", self._path, request, timeout=10, wait=settings.POLL_SECONDS)
+
+    async def _supervise(self, lease: Lease) -> None:
+        self._host.keep_alive.add(lease.name)
+        maintenance = asyncio.create_task(lease.maintain(self._host.settings.heartbeat_interval))
+        try:
+            if handler := self._core.handlers.get(lease.context.type):
+                ack = await self._execute(handler, lease)
+            else:
+                log.warning("There is no handler for jobs of type '%s'.", lease.context.type)
+                ack = {"unsupported_type": True}
+            await lease.acknowledge(ack, self._host.stopping)
+        finally:
+            maintenance.cancel()
+            self._host.keep_alive.remove(lease.name)
+            del self._leases[lease.name]
+            self._lease_ended.set()
+
+    async def _execute(self, handler: Handler, lease: Lease) -> Json:
+        async with self._slots:
+            if self._is_interrupted:
+                lease.stop(StopReason.WORKER_STOPPING)
+            while not lease.context.cancelled:
+                if ack := await self._host.execute(handler, lease):
+                    return ack
+
+                # The process was paused, so the job may have been reassigned. Only the cluster can allow the start.
+                await lease.heartbeat()
+                await back_off(0)
+        return lease.interrupted("It had not started.")

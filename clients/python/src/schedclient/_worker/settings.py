@@ -1,0 +1,53 @@
+"""The options and timing constants of a worker."""
+
+import logging
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TypedDict
+
+log = logging.getLogger("schedclient")
+
+# A worker that sends no request for this long is considered lost. Its jobs restart about ten seconds later.
+SESSION_TTL_SECONDS = 50
+
+# A stopping worker lets its polls finish, so that no job is left in transit. This bounds that delay.
+POLL_SECONDS = 2
+
+# The exit code of a worker that has lost too many slots (EX_SOFTWARE).
+LOST_SLOTS_EXIT_CODE = 70
+
+
+class WorkerOptions(TypedDict, total=False):
+    """The options of a worker. Durations are in seconds."""
+
+    slots: int
+    """The maximum number of concurrent jobs per queue. Default: 4."""
+    queues: Sequence[str] | None
+    """Default: the queues of all job definitions."""
+    shutdown_timeout: float | None
+    """How long a shutdown waits for handlers before it cancels them, which fails their attempts. Default: no limit."""
+    stop_grace: float
+    """How long a cancelled handler has to return before its slot counts as lost and is replaced. Default: 10."""
+    max_lost_slots: int
+    """When this many slots are lost at the same time, the process exits with code 70. Default: 10."""
+    heartbeat_interval: float
+    """How often each running job checks whether it was cancelled, up to 15. Default: 5."""
+
+
+@dataclass(frozen=True)
+class WorkerSettings:
+    slots: int = 4
+    queues: Sequence[str] | None = None
+    shutdown_timeout: float | None = None
+    stop_grace: float = 10
+    max_lost_slots: int = 10
+    heartbeat_interval: float = 5
+
+    def __post_init__(self) -> None:
+        if isinstance(self.queues, str):
+            raise TypeError(f"'queues' must be a list of names. Pass queues=[{self.queues!r}].")
+        for name, least in (("slots", 1), ("max_lost_slots", 1), ("shutdown_timeout", 0), ("stop_grace", 0)):
+            if (value := getattr(self, name)) is not None and not value >= least:
+                raise ValueError(f"'{name}' is {value}, but must be at least {least}.")
+        if not 0 < self.heartbeat_interval <= 15:
+            raise ValueError(f"'heartbeat_interval' is {self.heartbeat_interval}, but must be over 0 and at most 15.")

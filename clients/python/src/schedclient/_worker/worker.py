@@ -1,0 +1,151 @@
+"""The worker's life cycle: start, graceful shutdown and exit."""
+
+import asyncio
+import contextlib
+import logging
+import os
+import signal
+import sys
+import threading
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import Future
+from typing import Self
+
+from .._core import Core
+from .._io import io_thread
+from .._options import check_names
+from .host import HandlerHost
+from .keep_alive import KeepAlive
+from .poller import QueuePoller
+from .schedules import ScheduleSet
+from .settings import LOST_SLOTS_EXIT_CODE, WorkerOptions, WorkerSettings, log
+
+
+class Worker:
+    """Runs a client's jobs and applies its schedules. Coroutines run on the event loop that starts the worker.
+
+    ``async with sched.worker():`` runs it in the background, and shuts it down gracefully at the end of the block.
+    """
+
+    def __init__(self, core: Core, options: WorkerOptions) -> None:
+        check_names(options, WorkerOptions)
+        self._core = core
+        self._settings = WorkerSettings(**options)
+        self._queues = sorted(set(self._settings.queues or (each.options["queue"] for each in core.handlers.values())))
+        if not self._queues and not core.name:
+            raise ValueError("There is no queue to poll. Import the modules with @sched.job before the worker starts.")
+        self._host: HandlerHost | None = None
+        self._stopped: Future[None] | None = None
+
+        # An operator's drain stops the polls without setting this, so the shutdown timeout does not apply to it.
+        self._shutdown = asyncio.Event()
+
+    @property
+    def lost_slots(self) -> int:
+        """The number of handlers that were asked to stop and are still running after ``stop_grace``."""
+        return len(self._host.lost) if self._host else 0
+
+    async def __aenter__(self) -> Self:
+        if self._host is not None:
+            raise RuntimeError("A worker can be started only once. Create another with sched.worker().")
+        schedules = ScheduleSet(self._core) if self._core.name else None
+        self._host = host = HandlerHost(self._settings, KeepAlive(self._core.transport))
+        pollers = [QueuePoller(self._core, host, queue) for queue in self._queues]
+        self._stopped = io_thread().start(self._serve(host, pollers, schedules))
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.stop()
+        await self.wait()
+
+    async def run(self) -> None:
+        """Runs until SIGTERM, Ctrl-C, ``stop()`` or an operator's drain, and then waits for the running jobs."""
+        async with self:
+            with _handling_signals(self.stop):
+                log.info("Polling for jobs in %s. Press Ctrl-C to stop.", ", ".join(self._queues))
+                await self.wait()
+
+    def stop(self) -> None:
+        """Begins a graceful shutdown. It can be called from any thread."""
+        if self._host is not None:
+            for event in (self._host.stopping, self._shutdown):
+                io_thread().loop.call_soon_threadsafe(event.set)
+
+    async def wait(self) -> None:
+        """Waits until the worker has stopped."""
+        if self._stopped is None:
+            raise RuntimeError("The worker has not been started. Use 'async with worker' or 'await worker.run()'.")
+        await asyncio.shield(asyncio.wrap_future(self._stopped))
+
+    async def _serve(self, host: HandlerHost, pollers: Sequence[QueuePoller], schedules: ScheduleSet | None) -> None:
+        try:
+            host.keep_alive.start()
+            async with asyncio.TaskGroup() as tasks:
+                helpers = [
+                    tasks.create_task(host.watch_loop()),
+                    tasks.create_task(_interrupt_after(self._shutdown, self._settings.shutdown_timeout, pollers)),
+                    tasks.create_task(_interrupt_after(host.exhausted, self._settings.stop_grace, pollers)),
+                ]
+                if schedules is not None:
+                    tasks.create_task(schedules.keep(host.stopping))
+                polling = [tasks.create_task(poller.run()) for poller in pollers]
+                await asyncio.wait([*polling, tasks.create_task(host.stopping.wait())])
+                for helper in helpers:
+                    helper.cancel()
+        except Exception:
+            log.exception("The worker has failed.")
+            raise
+        finally:
+            host.threads.close()
+            host.keep_alive.close()
+        if host.exhausted.is_set():
+            _exit_process()
+
+
+def run_in_new_loop(worker: Worker) -> None:
+    runner = asyncio.Runner()
+    try:
+        runner.run(worker.run())
+    finally:
+        # Closing the runner would wait forever for a coroutine that ignores cancellation.
+        if not worker.lost_slots:
+            runner.close()
+
+
+async def _interrupt_after(event: asyncio.Event, delay: float | None, pollers: Sequence[QueuePoller]) -> None:
+    if delay is not None:
+        await event.wait()
+        await asyncio.sleep(delay)
+        for poller in pollers:
+            poller.interrupt()
+
+
+def _exit_process() -> None:
+    """Only the end of the process stops a hung handler, and a normal exit could wait for that handler."""
+    log.critical("The worker has lost too many slots, and exits so that its supervisor can restart it.")
+    try:
+        logging.shutdown()
+        sys.stdout.flush()
+    finally:
+        os._exit(LOST_SLOTS_EXIT_CODE)
+
+
+@contextlib.contextmanager
+def _handling_signals(stop: Callable[[], None]) -> Iterator[None]:
+    """Uses the signal module, because the event loop's handlers do not exist on Windows and need a responsive loop."""
+    is_main_thread = threading.current_thread() is threading.main_thread()
+    names = ("SIGINT", "SIGTERM", "SIGBREAK") if is_main_thread else ()
+    numbers = [getattr(signal, name) for name in names if hasattr(signal, name)]
+
+    def handle(*_: object) -> None:
+        for number in numbers:
+            signal.signal(number, signal.SIG_DFL)
+        stop()
+        os.write(2, b"Waiting for running jobs to finish. Press Ctrl-C again to exit immediately.\n")
+
+    previous = {number: signal.signal(number, handle) for number in numbers}
+    try:
+        yield
+    finally:
+        for number, handler in previous.items():
+            signal.signal(number, signal.SIG_DFL if handler is None else handler)

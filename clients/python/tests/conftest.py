@@ -1,0 +1,47 @@
+"""The tests share one development node. The environment variable SCHEDD has the path of its program."""
+
+import os
+import subprocess
+import uuid
+from collections.abc import AsyncIterator, Iterator
+
+import pytest
+
+from schedclient import AsyncSched
+from schedclient._worker import settings
+
+from .support import Proxy, free_port
+
+
+@pytest.fixture(scope="session")
+def url() -> Iterator[str]:
+    program = os.environ.get("SCHEDD") or pytest.fail("Set SCHEDD to the path of schedd, or run 'make test-python'.")
+    address = f"127.0.0.1:{free_port()}"
+    with subprocess.Popen([program, "--dev", "--exit-on-stdin-close", "--api", address], stdin=subprocess.PIPE) as node:
+        AsyncSched(f"http://{address}", timeout=100).sync.submit("ready")
+        yield f"http://{address}"
+        node.communicate()
+
+
+@pytest.fixture(autouse=True)
+def environment(monkeypatch: pytest.MonkeyPatch) -> None:
+    for name in [name for name in os.environ if name.startswith("SCHED_")]:
+        monkeypatch.delenv(name)
+    monkeypatch.setattr(settings, "POLL_SECONDS", 1)
+
+
+@pytest.fixture
+def sched(url: str) -> AsyncSched:
+    return AsyncSched(url)
+
+
+@pytest.fixture
+def name() -> str:
+    """A name that no other test uses, for queues, IDs and keys."""
+    return f"t{uuid.uuid4().hex[:12]}"
+
+
+@pytest.fixture
+async def proxy(url: str) -> AsyncIterator[Proxy]:
+    async with Proxy(url) as proxy:
+        yield proxy

@@ -1,0 +1,129 @@
+"""Helpers for the tests."""
+
+import asyncio
+import json
+import os
+import socket
+import sys
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Literal, Self, TypeVar
+from urllib.parse import urlencode
+
+import aiohttp
+from aiohttp import web
+from yarl import URL
+
+from schedclient import AsyncSched
+
+T = TypeVar("T")
+
+SOURCE = Path(__file__).parents[1] / "src"
+
+
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+async def eventually(read: Callable[[], Awaitable[T]], holds: Callable[[T], object] = bool) -> T:
+    """Polls until the condition holds. The test's timeout is the limit."""
+    while not holds(value := await read()):  # noqa: ASYNC110
+        await asyncio.sleep(0.05)
+    return value
+
+
+async def list_jobs(sched: AsyncSched, **query: str) -> list[dict[str, Any]]:
+    jobs, token = [], ""
+    while True:
+        page = await sched.call("GET", f"/v1/jobs?{urlencode(query)}&page_size=1000&page_token={token}")
+        jobs += page["jobs"]
+        if not (token := page.get("next_page_token", "")):
+            return jobs
+
+
+@asynccontextmanager
+async def python(url: str, directory: Path, *arguments: str) -> AsyncIterator[asyncio.subprocess.Process]:
+    """Runs a Python process that can import the client. Its output and errors share one pipe."""
+    process = await asyncio.create_subprocess_exec(
+        sys.executable,
+        "-u",
+        *arguments,
+        cwd=directory,
+        env=os.environ | {"PYTHONPATH": str(SOURCE), "SCHED_ENDPOINTS": url},
+        stdin=asyncio.subprocess.PIPE,
+        stdout=asyncio.subprocess.PIPE,
+        stderr=asyncio.subprocess.STDOUT,
+    )
+    try:
+        yield process
+    finally:
+        if process.returncode is None:
+            process.kill()
+        print((await process.communicate())[0].decode())
+
+
+async def read_until(process: asyncio.subprocess.Process, text: str) -> None:
+    assert process.stdout is not None
+    await process.stdout.readuntil(text.encode())
+
+
+@dataclass
+class Request:
+    path: str
+    body: dict[str, Any]
+    authorization: str
+
+
+Fault = Literal["lose request", "lose response", "cut stream"]
+
+
+class Proxy:
+    """Forwards requests to the node, records them, and injects faults."""
+
+    def __init__(self, target: str) -> None:
+        self.requests: list[Request] = []
+        self.fault: Callable[[Request], Fault | None] = lambda _: None
+        self._target = target
+
+    async def __aenter__(self) -> Self:
+        self._session = aiohttp.ClientSession()
+        app = web.Application(client_max_size=8 << 20)
+        app.router.add_route("*", "/{path:.*}", self._forward)
+        self._runner = web.AppRunner(app, shutdown_timeout=0.1, handler_cancellation=True)
+        await self._runner.setup()
+        await web.TCPSite(self._runner, "127.0.0.1", 0).start()
+        self.url = f"http://127.0.0.1:{self._runner.addresses[0][1]}"
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self._runner.cleanup()
+        await self._session.close()
+
+    def once(self, fault: Fault, matches: Callable[[Request], object]) -> None:
+        """Injects the fault into the next matching request."""
+        remaining = [fault]
+        self.fault = lambda request: remaining.pop() if remaining and matches(request) else None
+
+    async def _forward(self, incoming: web.Request) -> web.StreamResponse:
+        data = await incoming.read()
+        request = Request(incoming.path, json.loads(data or "{}"), incoming.headers.get("authorization", ""))
+        self.requests.append(request)
+        if (fault := self.fault(request)) == "lose request":
+            return web.Response(status=503)
+        target = URL(self._target + incoming.raw_path, encoded=True)
+        async with self._session.request(incoming.method, target, data=data or None) as response:
+            if fault == "lose response":
+                return web.Response(status=504)
+            if response.content_type != "text/event-stream":
+                return web.Response(status=response.status, body=await response.read())
+            stream = web.StreamResponse()
+            await stream.prepare(incoming)
+            async for line in response.content:
+                await stream.write(line)
+                if fault == "cut stream":
+                    await stream.write(b'\ndata: {"id":')
+                    break
+            return stream

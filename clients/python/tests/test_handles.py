@@ -1,0 +1,130 @@
+"""Handles of jobs and batches, and jobs by key."""
+
+import asyncio
+from datetime import UTC, datetime
+
+import pytest
+
+from schedclient import AsyncSched, BatchState, JobFailedError, JobState, Sched, SchedError
+
+from .support import Proxy
+
+
+@pytest.mark.parametrize("suffix", ["", "/a b?c#d%2F", ":watch"])
+def test_a_job_is_rescheduled_cancelled_and_watched(url: str, name: str, suffix: str) -> None:
+    sched, due = Sched(url), datetime(2040, 1, 1, tzinfo=UTC)
+    handle = sched.handle(sched.submit("t", id=name + suffix, delay="1h").id)
+
+    assert handle.reschedule(due=due) is JobState.SCHEDULED
+    assert handle.get().due_at == due
+    updates = handle.watch()
+    assert next(updates).state is JobState.SCHEDULED
+    assert handle.cancel() is JobState.CANCELLED
+    assert list(updates)[-1].state is JobState.CANCELLED
+    with pytest.raises(JobFailedError) as error:
+        handle.result()
+    assert error.value.job.state is JobState.CANCELLED
+
+
+async def test_a_missing_job_is_an_error(sched: AsyncSched, name: str) -> None:
+    handle = sched.handle(name)
+    for action in (handle.get, handle.wait, handle.cancel, handle.reschedule, lambda: anext(handle.watch())):
+        with pytest.raises(SchedError) as error:
+            await action()
+        assert error.value.reason == "JOB_NOT_FOUND"
+
+
+async def test_a_timeout_ends_only_the_wait(sched: AsyncSched) -> None:
+    handle = await sched.submit("t", delay="1h")
+
+    with pytest.raises(TimeoutError):
+        await handle.result(timeout=0.05)
+
+    assert (await handle.get()).state is JobState.SCHEDULED
+
+
+async def test_waiting_is_a_long_poll_that_outlasts_the_request_timeout(proxy: Proxy, sched: AsyncSched) -> None:
+    handle = await sched.submit("t", delay="1h")
+    retried = asyncio.Event()
+    proxy.fault = lambda _: "lose request" if len(proxy.requests) < 3 else retried.set()
+
+    waiting = asyncio.create_task(AsyncSched(proxy.url, timeout=0).handle(handle.id).wait())
+    await retried.wait()
+    await handle.cancel()
+
+    assert (await waiting).state is JobState.CANCELLED
+    assert len(proxy.requests) == 3
+
+
+async def test_a_watch_resumes_after_its_stream_is_cut(proxy: Proxy) -> None:
+    handle = await AsyncSched(proxy.url).submit("t", delay="1h")
+    proxy.once("cut stream", lambda request: request.path.endswith(":watch"))
+
+    async for _ in handle.watch():
+        await handle.cancel()
+
+    assert handle.state is JobState.CANCELLED
+    assert sum(request.path.endswith(":watch") for request in proxy.requests) == 2
+
+
+async def test_a_reschedule_whose_response_is_lost_is_not_repeated(proxy: Proxy) -> None:
+    handle = await AsyncSched(proxy.url).submit("t", delay="1h")
+    proxy.once("lose response", lambda _: True)
+
+    with pytest.raises(SchedError):
+        await handle.reschedule(delay="2h")
+
+    assert len(proxy.requests) == 2
+
+
+async def test_set_replaces_the_waiting_job_and_the_key_is_reusable(sched: AsyncSched, name: str) -> None:
+    @sched.job(delay="1h")
+    def remind(key: str) -> None: ...
+
+    key = f"{name}/1"
+    first, second = await remind.set(key, key="a"), await remind.set(key, key="b")
+
+    assert (await first.get()).state is JobState.CANCELLED
+    assert await sched.cancel_by_key(key) == [second.id]
+    assert sched.sync.cancel_by_key(key) == []
+    assert remind.sync.set(key, "c").state is JobState.SCHEDULED
+
+
+async def test_concurrent_sets_of_one_key_leave_one_job(sched: AsyncSched, name: str) -> None:
+    handles = await asyncio.gather(*(sched.set(name, sched.prepare("t", n, delay="1h")) for n in range(20)))
+
+    assert [(await handle.get()).state for handle in handles].count(JobState.SCHEDULED) == 1
+
+
+async def test_a_batch_resumes_and_finishes_with_its_follow_up(sched: AsyncSched, name: str) -> None:
+    reported = asyncio.Event()
+
+    @sched.job(queue=name)
+    async def send(to: str) -> None: ...
+
+    @sched.job(queue=name)
+    async def report() -> None:
+        reported.set()
+
+    for readers, duplicates in (("a", [False]), ("ab", [True, False])):
+        batch = await sched.open_batch(name, on_success=report.prepare())
+        handles = await batch.submit_many(send.using(id=reader).prepare(reader) for reader in readers)
+        assert [handle.duplicate for handle in handles] == duplicates
+    await batch.close()
+    async with sched.worker():
+        updates = [update async for update in batch.watch()]
+        await reported.wait()
+
+    assert (updates[-1].state, updates[-1].failed) == (BatchState.DONE, False)
+    assert (await batch.wait()).counts == {JobState.SUCCEEDED: 2}
+
+
+def test_cancelling_a_batch_cancels_its_jobs(url: str, name: str) -> None:
+    sched = Sched(url)
+    batch = sched.open_batch(name)
+    handle = batch.submit(sched.prepare("t", id="1", delay="1h"))
+    assert (batch.get().state, next(batch.watch()).jobs) == (BatchState.OPEN, 1)
+
+    batch.cancel()
+
+    assert (batch.wait().state, handle.wait().state) == (BatchState.CANCELLED, JobState.CANCELLED)

@@ -1,0 +1,140 @@
+"""Submissions: shared requests, errors per job, retries and failover."""
+
+import asyncio
+import json
+import socket
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from schedclient import AsyncJobHandle, AsyncSched, JobState, Sched, SchedError, SubmitManyError, _transport
+
+from .support import Proxy, free_port, list_jobs
+
+
+async def test_a_repeated_id_is_a_duplicate(sched: AsyncSched, name: str) -> None:
+    first, second = [await sched.submit("t", id=name, delay="1h") for _ in range(2)]
+
+    assert (first.id, first.duplicate, first.state) == (name, False, JobState.SCHEDULED)
+    assert (second.id, second.duplicate, second.state) == (name, True, JobState.SCHEDULED)
+
+
+async def test_concurrent_tasks_share_requests_and_get_their_own_jobs(proxy: Proxy, name: str) -> None:
+    sched = AsyncSched(proxy.url)
+
+    handles = await asyncio.gather(*(sched.submit("t", {"n": n}, queue=name) for n in range(1_200)))
+
+    assert len(proxy.requests) < 100
+    stored = {job["id"]: job["payload"]["n"] for request in proxy.requests for job in decoded(request.body)}
+    assert [stored[handle.id] for handle in handles] == list(range(1_200))
+    assert {uuid.UUID(handle.id).version for handle in handles} == {7}
+
+
+def decoded(body: dict[str, Any]) -> list[dict[str, Any]]:
+    return [job | {"payload": json.loads(job["payload"])} for job in body["jobs"]]
+
+
+async def test_concurrent_threads_share_requests(proxy: Proxy, name: str) -> None:
+    sched = Sched(proxy.url)
+    with ThreadPoolExecutor(32) as threads:
+        calls = [threads.submit(sched.submit, "t", queue=name) for _ in range(320)]
+        handles = await asyncio.gather(*map(asyncio.wrap_future, calls))
+
+    assert len({handle.id for handle in handles}) == 320
+    assert len(proxy.requests) < 320
+
+
+async def test_a_rejected_job_does_not_fail_the_jobs_that_share_its_request(sched: AsyncSched, name: str) -> None:
+    options: list[dict[str, Any]] = [{}] * 20
+    options[7], options[11], options[15] = {"delay": "soon"}, {"priority": 9}, {"payload": "x" * 70_000}
+
+    results = await asyncio.gather(*(sched.submit("t", queue=name, **each) for each in options), return_exceptions=True)
+
+    reasons = {n: result.reason for n, result in enumerate(results) if isinstance(result, SchedError)}
+    assert reasons == {7: "INVALID_FIELD", 11: "INVALID_FIELD", 15: "PAYLOAD_TOO_LARGE"}
+    assert len(await list_jobs(sched, queue=name)) == 17
+
+
+async def test_submit_many_reports_each_jobs_outcome(sched: AsyncSched, name: str) -> None:
+    jobs = [sched.prepare("t", queue=name, unique=name), sched.prepare("t", unique=name), sched.prepare("t", delay="x")]
+
+    with pytest.raises(SubmitManyError) as error:
+        await sched.submit_many(jobs)
+
+    accepted, conflict, malformed = error.value.results
+    assert isinstance(accepted, AsyncJobHandle)
+    assert (conflict.reason, conflict.metadata["id"]) == ("UNIQUE_CONFLICT", accepted.id)
+    assert malformed.reason == "INVALID_FIELD"
+
+
+@pytest.mark.parametrize(("count", "size"), [(1_001, 1), (80, 60_000)])
+async def test_submit_many_stays_within_the_request_limits(proxy: Proxy, name: str, count: int, size: int) -> None:
+    sched = AsyncSched(proxy.url)
+
+    handles = await sched.submit_many(sched.prepare("t", "x" * size, queue=name) for _ in range(count))
+
+    assert [job["id"] for request in proxy.requests for job in request.body["jobs"]] == [each.id for each in handles]
+
+
+async def test_a_submission_whose_response_is_lost_creates_one_job(proxy: Proxy, name: str) -> None:
+    sched = AsyncSched(proxy.url)
+    proxy.once("lose response", lambda _: True)
+
+    handle = await sched.submit("t", queue=name)
+
+    assert len(proxy.requests) == 2
+    assert [job["id"] for job in await list_jobs(sched, queue=name)] == [handle.id]
+
+
+async def test_a_cancelled_caller_does_not_affect_the_others(sched: AsyncSched, name: str) -> None:
+    tasks = [asyncio.create_task(sched.submit("t", queue=name)) for _ in range(10)]
+    asyncio.get_running_loop().call_soon(tasks[5].cancel)
+
+    results = await asyncio.gather(*tasks, return_exceptions=True)
+
+    assert [isinstance(result, AsyncJobHandle) for result in results] == [n != 5 for n in range(10)]
+
+
+def test_a_client_outlives_its_event_loop(sched: AsyncSched) -> None:
+    assert asyncio.run(sched.submit("t")).id != asyncio.run(sched.submit("t")).id
+
+
+def test_a_refusing_and_a_frozen_node_are_skipped(url: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    # Without the health check, the request would wait for longer than the test's timeout.
+    monkeypatch.setattr(_transport, "RESPONSE_SECONDS", 1_000)
+    with socket.create_server(("127.0.0.1", 0)) as frozen:
+        sched = Sched(f"http://127.0.0.1:{free_port()}", f"http://127.0.0.1:{frozen.getsockname()[1]}", url)
+
+        assert sched.submit("t").state is not None
+
+
+def test_an_unreachable_cluster_is_a_transient_error() -> None:
+    with pytest.raises(SchedError) as error:
+        Sched(f"http://127.0.0.1:{free_port()}", timeout=0).submit("t")
+
+    assert (error.value.transient, error.value.reason) == (True, "")
+
+
+async def test_a_rotated_token_file_is_read_again(
+    proxy: Proxy, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    file = tmp_path / "token"
+    monkeypatch.setenv("SCHED_TOKEN_FILE", str(file))
+    sched = AsyncSched(proxy.url)
+    for token in ("first", "second"):
+        file.write_text(f"{token}\n")
+        await sched.submit("t")
+
+    assert [request.authorization for request in proxy.requests] == ["Bearer first", "Bearer second"]
+
+
+async def test_the_namespace_applies_to_every_request(sched: AsyncSched, url: str, name: str) -> None:
+    await sched.call("PUT", f"/v1/namespaces/{name}", {})
+
+    handle = await AsyncSched(url, namespace=name).submit("t", delay="1h")
+    await handle.cancel()
+
+    assert (await handle.wait()).raw["namespace"] == name

@@ -1,0 +1,117 @@
+"""Arguments and results: their types, and the JSON that other languages read."""
+
+import base64
+import sys
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from decimal import Decimal
+from typing import Any, assert_type
+
+import pytest
+
+from schedclient import AsyncJobHandle, AsyncSched, JobHandle, JobState, ResultError, Sched, current_job
+
+
+@dataclass
+class Price:
+    amount: Decimal
+    at: datetime
+
+
+PRICE = Price(Decimal("12.50"), datetime(2040, 1, 1, tzinfo=UTC))
+PRICE_JSON = {"amount": "12.50", "at": "2040-01-01T00:00:00Z"}
+
+
+async def test_annotated_values_keep_their_types_and_are_plain_json(sched: AsyncSched, name: str) -> None:
+    received = []
+
+    @sched.job(queue=name)
+    async def quote(price: Price, count: int = 1, **extra: datetime) -> Price:
+        received.append((price, count, extra))
+        return price
+
+    async with sched.worker():
+        handle = await quote.submit(PRICE, since=PRICE.at)
+        assert assert_type(await handle.result(), Price) == PRICE
+
+    job = (await handle.get()).raw
+    assert received == [(PRICE, 1, {"since": PRICE.at})]
+    assert (job["payload"], job["result"]) == ({"price": PRICE_JSON, "since": PRICE_JSON["at"]}, PRICE_JSON)
+    assert job["content_type"] == "application/json"
+    assert quote.sync.handle(handle.id).result() == PRICE
+    assert await sched.handle(handle.id).result() == PRICE_JSON
+
+
+async def test_every_json_value_arrives_unchanged(sched: AsyncSched, name: str) -> None:
+    @sched.job(queue=name)
+    async def echo(value: Any = None) -> Any:
+        return base64.b64encode(value).decode() if isinstance(value, bytes) else value
+
+    values = [None, "", "42", 42, 2**70, 0.5, False, '{"a": 1}', [1], "\x7f\x00", "\ud800", "я" * 2_000]
+    async with sched.worker(slots=50):
+        named = await echo.submit_many({"value": value} for value in values)
+        bare = await sched.submit_many(sched.prepare("echo", value) for value in [*values, b"\xff", b"abc"])
+
+        assert [await handle.result() for handle in named] == values
+        assert [await handle.result() for handle in bare] == [*values, "/w==", "YWJj"]
+    assert (await named[2].get()).raw["result"] == '"42"'
+    assert (await sched.submit("t", "я" * 20_000)).id
+
+
+async def test_a_job_succeeds_once_even_if_its_result_cannot_be_stored(sched: AsyncSched, name: str) -> None:
+    cycle: list[Any] = []
+    cycle.append(cycle)
+    results = [Decimal("12.50"), {1, 2}, cycle, float("nan"), "x" * 5_000, "x" * 10_000_000]
+
+    @sched.job(queue=name)
+    def odd(number: int) -> Any:
+        return results[number] if number >= 0 else sys.exit()
+
+    async with sched.worker():
+        for handle in await odd.submit_many({"number": number} for number in range(len(results))):
+            with pytest.raises(ResultError):
+                await handle.result()
+            assert (handle.state, (await handle.get()).attempts) == (JobState.SUCCEEDED, 1)
+        assert await (await odd.submit(-1)).result() is None
+
+
+async def test_a_continuation_reads_its_parents_whole_result(sched: AsyncSched, name: str) -> None:
+    @sched.job(queue=name)
+    async def quote(count: int) -> list[Price]:
+        return [PRICE] * count
+
+    @sched.job(queue=name)
+    async def total() -> int:
+        return len([price.amount for price in current_job().parent_result(quote)])
+
+    async with sched.worker():
+        for count in (1, 60):
+            batch = await sched.open_batch(f"{name}-{count}")
+            parent = await batch.submit(quote.using(id="1", on_success=total.prepare()).prepare(count))
+            await batch.close()
+            await batch.wait()
+            assert await total.handle((await parent.get()).raw["followed_by"]).result() == count
+        orphan = await (await total.using(retry={"max_attempts": 1}).submit()).wait()
+
+    assert "ResultError" in orphan.error
+
+
+def test_calls_are_checked_by_mypy_and_at_run_time(url: str, name: str) -> None:
+    """Strict mypy fails on an unused 'type: ignore', so each one asserts that the call is a type error."""
+    sched = Sched(url)
+
+    @sched.job(queue=name)
+    def double(number: int) -> int:
+        return 2 * number
+
+    assert assert_type(double(2), int) == 4
+    assert_type(double.submit(2), JobHandle[int])
+    with pytest.raises(TypeError):
+        double.submit("2")  # type: ignore[arg-type]
+    with pytest.raises(TypeError):
+        double.set("key", numbr=2)  # type: ignore[call-arg]
+    with pytest.raises(TypeError):
+        double.using(dealy="5m")  # type: ignore[call-arg]
+    with pytest.raises(TypeError):
+        sched.job(retry={"attempts": 1})  # type: ignore[call-overload]
+    assert_type(double.aio.handle("id"), AsyncJobHandle[int])
