@@ -13,7 +13,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .DEFAULT_GOAL := help
 .PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray check sim mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  test-python wheel docs docs-reference format public-api sdk restore
+  test-python wheel test-node node-client npm-package docs docs-reference format public-api sdk restore
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
 # only, so that nodes and tests do not inherit them. The numbers are hexadecimal.
@@ -75,7 +75,7 @@ test: build ## Run the quick tests. Needs only the .NET SDK.
 test-long: build
 	@tests/run long
 
-test-all: test test-long test-python ## Run all tests. .ci/install installs what they need.
+test-all: test test-node test-long test-python ## Run all tests. .ci/install installs what they need.
 
 # Lint, type-check and test the Python client. .ci/install installs the tools.
 test-python: export SCHEDD ?= $(abspath $(or $(SCHED_PROGRAMS),$(OUTPUT)/Server/release))/schedd
@@ -83,6 +83,18 @@ test-python: build
 	@cd clients/python && python3 -m ruff check --config pyproject.toml . ../../docs/samples/fastapi && \
 	  python3 -m ruff format --check --config pyproject.toml src tests ../../docs/samples/fastapi && \
 	  python3 -m mypy && python3 -m pytest --quiet
+
+# Check and test the Node.js client. The long tier needs the client that this builds.
+test-node: build node-client
+	@cd clients/node && npm run --silent lint && \
+	  SCHEDD=$(abspath $(or $(SCHED_PROGRAMS),$(OUTPUT)/Server/release))/schedd npm test --silent
+
+node-client: clients/node/node_modules/.package-lock.json
+	@rm -rf clients/node/dist clients/node/build
+	@npm run --prefix clients/node --silent build
+
+clients/node/node_modules/.package-lock.json: clients/node/package-lock.json
+	@npm ci --prefix clients/node --ignore-scripts --no-audit --no-fund --loglevel error >/dev/null
 
 # The analyzers build into their own directory and use their own compiler server, so they can run beside the tests.
 check: build ## Run the analyzers and verify the formatting.
@@ -181,6 +193,10 @@ nuget: build ## Write the NuGet packages and .NET tools to artifacts/packages.
 
 wheel: ## Write the Python package to artifacts/packages.
 	@cd clients/python && python3 -m hatchling build --target wheel --directory ../../artifacts/packages
+
+npm-package: node-client ## Write the npm package to artifacts/packages.
+	@mkdir -p artifacts/packages
+	@npm pack ./clients/node --ignore-scripts --silent --pack-destination artifacts/packages
 
 # The same commit gives the same bytes everywhere: no path of this machine is in the programs, and all files have the
 # commit's time.

@@ -50,6 +50,8 @@
       href: platforms.md
 - name: Python
   href: python.md
+- name: Node.js
+  href: nodejs.md
 - name: Migrate
   expanded: true
   items:

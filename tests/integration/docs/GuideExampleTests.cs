@@ -26,8 +26,7 @@ public sealed class GuideExampleTests(OneNode node) : IClassFixture<OneNode>
     [Fact]
     public async Task The_Node_examples_succeed()
     {
-        var modules = Directory.CreateDirectory(Path.Combine(node.Dir, "node_modules")).FullName;
-        Directory.CreateSymbolicLink(Path.Combine(modules, "schedclient"), Path.Combine(Checkout.Root, "clients/node"));
+        NodePackage.LinkInto(node.Dir);
 
         await RunAllAsync("node", "example.mjs", static page => page.Code("js"));
     }

@@ -94,35 +94,6 @@ public sealed class IgnoredOptionTests(OneNode node) : IAsyncLifetime
     public void LateAfter_without_a_schedule_is_rejected() => Assert.Throws<ArgumentException>(
         "lateAfter", static () => new JobCatalog().Add<HostingEntryPoints.Nightly>(lateAfter: TimeSpan.FromHours(1)));
 
-    [Fact]
-    public Task Node_rejects_options_that_it_would_drop() => _context.NodeAsync("""
-        import { rejects, throws } from "node:assert";
-        import { Sched } from "./schedclient.js";
-        const sched = new Sched();
-        sched.job("t", {}, () => {});
-        throws(() => new Sched({ url: "http://node:7073" }), TypeError);
-        throws(() => new Sched(["http://node:7073"]), TypeError);
-        await rejects(sched.work({ concurrency: 1, signal: AbortSignal.abort() }), TypeError);
-        await rejects(sched.addToBatch("open", [{ type: "t", id: "1", batch: "other" }]), TypeError);
-        for (const fields of [
-          5000, new Date(), { type: "other" }, { priority: NaN }, { headers: new Map([["a", "b"]]) }, { id: () => "1" },
-        ]) {
-          await rejects(sched.submit("t", null, fields), TypeError);
-        }
-        await rejects(sched.submit("t", null, { on_dead: { type: "t", due: new Date("soon") } }), RangeError);
-        """);
-
-    [Fact]
-    public async Task An_undefined_option_in_Node_keeps_the_queue_of_the_function()
-    {
-        var ids = await _context.NodeAsync("""
-            import { Sched } from "./schedclient.js";
-            console.log(await new Sched().job("t", { queue: "img" }, () => {}).later(null, { queue: undefined }));
-            """);
-
-        Assert.Equal("img", (await _context.Client.GetAsync(ids[0], OptionFixture.Stop)).Queue);
-    }
-
     private Task<string> SchedctlAsync(string line) => _context.SchedctlAsync(line.Split(' '));
 
     [Job(Attempts = 0)]

@@ -5,7 +5,7 @@ namespace Sched.Tests.Integration.Options;
 /// <summary>A test case: one option with a non-default value, expressed for each API.</summary>
 /// <typeparam name="T">The SDK's request type.</typeparam>
 /// <param name="Path">The option's path in the protobuf message, or the description of an invalid case.</param>
-/// <param name="Json">The option as a JSON object, for the JSON, YAML and Node entry points.</param>
+/// <param name="Json">The option as a JSON object, for the JSON and YAML entry points.</param>
 /// <param name="Flags">The arguments of schedctl; null if it has no such flag.</param>
 /// <param name="Set">Sets the option in .NET; null if the compiler would reject it.</param>
 internal sealed record OptionCase<T>(string Path, string Json, string? Flags, Func<T, T>? Set)

@@ -1,6 +1,5 @@
 extern alias cli;
 
-using System.ComponentModel;
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -14,13 +13,12 @@ using Sched.Sdk;
 using Sched.Tests.Integration.Http;
 using Sched.Tests.Integration.Programs;
 using Sched.Tests.Integration.Raft;
-using Sched.Tests.Nodes;
 using Xunit;
 
 namespace Sched.Tests.Integration.Options;
 
 /// <summary>
-/// A dedicated namespace on the shared node, with helpers that reach it through the SDK, HTTP, schedctl and Node.
+/// A dedicated namespace on the shared node, with helpers that reach it through the SDK, HTTP and schedctl.
 /// Rejections from schedctl or HTTP are thrown as <see cref="ArgumentException"/>.
 /// </summary>
 internal sealed class OptionFixture : IAsyncDisposable
@@ -72,10 +70,6 @@ internal sealed class OptionFixture : IAsyncDisposable
         Assert.True(status is HttpStatusCode.OK or HttpStatusCode.BadRequest, $"{answer}");
         return status == HttpStatusCode.OK ? answer : throw new ArgumentException($"{answer}");
     }
-
-    /// <summary>Runs a script with the client in clients/node, and returns the lines that it prints.</summary>
-    public Task<string[]> NodeAsync(string script, params string[] arguments) =>
-        RunAsync("node", "node", ["--input-type=module", "-e", script, .. arguments]);
 
     /// <summary>Starts an application that runs until the fixture is disposed.</summary>
     public async Task<IJobClient> StartAsync(
@@ -164,22 +158,4 @@ internal sealed class OptionFixture : IAsyncDisposable
     // Trace headers may be added, because other tests in this process register trace listeners.
     private static bool IsAddedHeader(string name) =>
         name is "traceparent" or "tracestate" || name.StartsWith("sched-", StringComparison.Ordinal);
-
-    private async Task<string[]> RunAsync(string program, string client, string[] arguments)
-    {
-        try
-        {
-            using var running = new RunningProgram(
-                program, arguments, directory: Path.Combine(Checkout.Root, "clients", client),
-                environment: [("SCHED_ENDPOINTS", _node.Endpoint), ("SCHED_NAMESPACE", Client.Namespace)]);
-            var end = await running.EndAsync();
-            Assert.True(end.ExitCode == 0, end.Error);
-            return end.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        }
-        catch (Win32Exception)
-        {
-            Assert.Skip($"There is no '{program}' on the PATH.");
-            throw;
-        }
-    }
 }

@@ -4,7 +4,6 @@ using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sched.Sdk;
 using Sched.Tests.Integration.Programs;
-using Sched.Tests.Nodes;
 using Sched.Wire.Api.Json;
 using Xunit;
 
@@ -17,7 +16,7 @@ public sealed class OptionTests(OneNode node)
     private const string Rejected = "(rejected)";
 
     private static readonly EntryPoint<JobRequest>[] OfJobs =
-        [.. JobEntryPoints.All, .. HostingEntryPoints.Jobs, .. ClientEntryPoints.All];
+        [.. JobEntryPoints.All, .. HostingEntryPoints.Jobs];
     private static readonly EntryPoint<ScheduleRequest>[] OfSchedules =
         [.. ScheduleEntryPoints.All, HostingEntryPoints.Schedules];
 
@@ -52,16 +51,6 @@ public sealed class OptionTests(OneNode node)
 
         Assert.All(ScheduleOptionCases.All.Where(static option => !option.IsInvalid), option => Assert.DoesNotContain(
             ValueAt(Requested(option), option.Path), new[] { ValueAt(plain, option.Path), "" }));
-    }
-
-    [Fact]
-    public void The_TypeScript_types_have_every_job_option()
-    {
-        var types = File.ReadAllText(Path.Combine(Checkout.Root, "clients", "node", "schedclient.d.ts"));
-
-        Assert.All(
-            PathsOf(V1.JobSpec.Descriptor).SelectMany(static path => path.Split('.')),
-            name => Assert.Matches($@"\b{name}\??: ", types));
     }
 
     private async Task CheckAsync<T>(

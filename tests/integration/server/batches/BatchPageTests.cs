@@ -24,8 +24,7 @@ public sealed partial class BatchPageTests(Programs.OneNode node) : IClassFixtur
     {
         var page = await File.ReadAllTextAsync(Path.Combine(Checkout.Root, "docs", "develop", "batches.md"), Stop);
         var example = Block(label).Match(page).Groups[1].Value
-            .Replace("http://127.0.0.1:7073", $"http://{node.Http}", StringComparison.Ordinal)
-            .Replace("from \"schedclient\"", "from \"./schedclient.js\"", StringComparison.Ordinal);
+            .Replace("http://127.0.0.1:7073", $"http://{node.Http}", StringComparison.Ordinal);
         var batch = Name().Match(example).Value;
         await RunAsync(program, file, example);
 
@@ -85,11 +84,9 @@ public sealed partial class BatchPageTests(Programs.OneNode node) : IClassFixtur
         {
             Programs.PythonPackage.LinkInto(_directory);
         }
-
-        foreach (var client in new[] { "node/schedclient.js" })
+        else if (program == "node")
         {
-            File.Copy(
-                Path.Combine(Checkout.Root, "clients", client), Path.Combine(_directory, Path.GetFileName(client)));
+            Programs.NodePackage.LinkInto(_directory);
         }
 
         try

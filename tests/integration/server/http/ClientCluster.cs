@@ -35,18 +35,16 @@ public abstract class ClientCluster : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Copies the files of a client library from clients/ into the script directory.</summary>
+    /// <summary>Makes a client library from clients/ available in the script directory.</summary>
     protected void Install(string client)
     {
         if (client == "python")
         {
             Programs.PythonPackage.LinkInto(Dir);
-            return;
         }
-
-        foreach (var file in Directory.EnumerateFiles(Path.Combine(Checkout.Root, "clients", client)))
+        else
         {
-            File.Copy(file, Path.Combine(Dir, Path.GetFileName(file)), overwrite: true);
+            Programs.NodePackage.LinkInto(Dir);
         }
     }
 

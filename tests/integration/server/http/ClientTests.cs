@@ -21,7 +21,7 @@ public sealed class ClientTests : ClientCluster
 
     private const string NodeApp = """
         import { appendFileSync } from "node:fs";
-        import { Sched } from "./schedclient.js";
+        import { Sched } from "schedclient";
         export const sched = new Sched();
         export const note = sched.job("note", { queue: "node" }, ({ number }, job) => {
           job.print("noted", number);
@@ -39,12 +39,12 @@ public sealed class ClientTests : ClientCluster
     [Fact]
     public Task The_Node_client_loses_and_duplicates_no_jobs() => RunAsync(
         "node", "node", "app.mjs", NodeApp,
-        ["work.js", "app.mjs"],
+        [Programs.NodePackage.Cli, "app.mjs"],
         [
             "--input-type=module", "-e",
             $$"""
             import { note } from "./app.mjs";
-            for (let i = 0; i < {{Jobs}}; i++) console.log(await note.later({ number: i }));
+            for (let i = 0; i < {{Jobs}}; i++) console.log((await note.submit({ number: i })).id);
             """,
         ]);
 

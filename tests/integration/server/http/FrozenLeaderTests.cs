@@ -35,12 +35,12 @@ public sealed class FrozenLeaderTests : ClientCluster
 
     private const string InNode = """
         import { existsSync } from "node:fs";
-        import { Sched } from "./schedclient.js";
+        import { Sched } from "schedclient";
         const [sched, slowest] = [new Sched(), []];
         async function run() {
           while (!existsSync("end")) {
             const begun = Date.now();
-            await sched.submit("t", null, { queue: "q" });
+            await sched.job("t", { queue: "q" }).submit();
             slowest.push((Date.now() - begun) / 1000);
           }
         }

@@ -42,25 +42,19 @@ public sealed class FunctionTests : ClientCluster
 
     private static readonly string NodeApp = $$"""
         import { appendFileSync } from "node:fs";
-        import { Sched } from "./schedclient.js";
+        import { Sched } from "schedclient";
         export const sched = new Sched();
         sched.job("busy", { queue: "node" }, ({ name }) => {
           appendFileSync("runs", `node-${name} ${process.pid}\n`);
           Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, {{Busy.TotalMilliseconds}});
         });
-        sched.job("odd", { queue: "node" }, ({ name }) => {
-          const cycle = {};
-          cycle.cycle = cycle;
-          if (name === "forgotten") Promise.reject(new Error("too late"));
-          return { bigint: 12n, cycle }[name];
-        });
-        sched.job("echo", { queue: "node" }, ({ name }) => ({ name: name.slice(0, 2000) }));
         """;
 
     private static readonly Client Python = new(
         "python", "app.py", PythonApp, "python3", ["-m", "schedclient", "work", "app:sched", "--slots", "1"]);
 
-    private static readonly Client Node = new("node", "app.mjs", NodeApp, "node", ["work.js", "app.mjs", "1"]);
+    private static readonly Client Node = new(
+        "node", "app.mjs", NodeApp, "node", [Programs.NodePackage.Cli, "app.mjs", "--concurrency", "1"]);
 
     [Fact]
     public async Task A_blocking_handler_runs_once_and_is_retried_elsewhere_if_its_worker_is_killed()
@@ -74,7 +68,6 @@ public sealed class FunctionTests : ClientCluster
     {
         await InstallAsync();
         await ReturnAsync(Python, "decimal", "set", "cycle", "exit");
-        await ReturnAsync(Node, "bigint", "cycle", "forgotten");
     }
 
     [Fact]
@@ -84,10 +77,6 @@ public sealed class FunctionTests : ClientCluster
         await EchoAsync(Python, "-c", """
             from app import sched
             sched.submit("echo", {"name": "\u044f" * 20000}, id="python", queue="python")
-            """);
-        await EchoAsync(Node, "--input-type=module", "-e", """
-            import { sched } from "./app.mjs";
-            await sched.submit("echo", { name: "\u044f".repeat(20000) }, { id: "node", queue: "node" });
             """);
     }
 
@@ -99,12 +88,6 @@ public sealed class FunctionTests : ClientCluster
         for payload, due in ({"when": now}, None), ({}, now):
             try: Sched().submit("t", payload, due=due)
             except (TypeError, ValueError) as error: print(error)
-        """)]
-    [InlineData("node", 3, "--input-type=module", "-e", """
-        import { Sched } from "./schedclient.js";
-        for (const [payload, due] of [[{ when: new Date() }], [{ big: 12n }], [{}, new Date("soon")]]) {
-          await new Sched().submit("t", payload, { due }).catch((error) => console.log(error.message));
-        }
         """)]
     public async Task A_time_that_would_be_misinterpreted_is_rejected(
         string program, int rejections, params string[] arguments)
@@ -161,7 +144,7 @@ public sealed class FunctionTests : ClientCluster
             // cannot be stored, so the client stores an explanation instead.
             var isKept = job.Result.ToStringUtf8() is "" or "null";
             Assert.Equal(
-                (JobState.Succeeded, 1, name is "exit" or "forgotten"), (job.State, job.Attempts, isKept));
+                (JobState.Succeeded, 1, name is "exit"), (job.State, job.Attempts, isKept));
         }
     }
 

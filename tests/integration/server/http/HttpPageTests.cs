@@ -45,18 +45,6 @@ public sealed class HttpPageTests(Programs.OneNode node) : IClassFixture<Program
         await FollowAsync(path, "python", "app.py");
     }
 
-    [Theory]
-    [InlineData("clients/node/README.md")]
-    [InlineData("docs/tutorials/nodejs.md")]
-    public async Task The_Node_quick_start_works(string path)
-    {
-        await RequireAsync("node", "npm");
-        await RunAsync(
-            "npm", "install", "--no-audit", "--no-fund", Path.Combine(Checkout.Root, "clients", "node"));
-
-        await FollowAsync(path, "js", "jobs.mjs");
-    }
-
     private async Task FollowAsync(string path, string language, string file)
     {
         // Use a separate queue for each page, so that a poll left by an earlier worker cannot receive the job.

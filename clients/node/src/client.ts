@@ -1,0 +1,161 @@
+import { Batch } from "./batch.js";
+import { type DefinitionServices, JobDefinition } from "./definition.js";
+import { JobHandle } from "./handle.js";
+import type { Serialized } from "./json.js";
+import type { Logger } from "./logger.js";
+import { type BatchOptions, batchOptions, type JobOptions } from "./options.js";
+import { ScheduleSet } from "./schedule-set.js";
+import { Submitter } from "./submitter.js";
+import { Transport } from "./transport.js";
+import {
+  type Duration,
+  fields,
+  invalid,
+  list,
+  milliseconds,
+  nonEmptyText,
+  type Optional,
+  type Schema,
+  text,
+} from "./validation.js";
+import type { WireScheduleSpec, WireSubmitted } from "./wire.js";
+import type { Handler } from "./worker/context.js";
+import { runAsProcess } from "./worker/process.js";
+import { type WorkerOptions, workerSettings } from "./worker/settings.js";
+import { Worker } from "./worker/worker.js";
+
+export type SchedOptions = Optional<{
+  /** The URLs of the cluster's nodes. Default: `SCHED_ENDPOINTS`, or `http://127.0.0.1:7070`. */
+  urls: readonly string[];
+  /** The API token. Default: the content of `SCHED_TOKEN_FILE`, or `SCHED_TOKEN`. */
+  token: string;
+  /** Default: `SCHED_NAMESPACE`, or the API token's only namespace, or `default`. */
+  namespace: string;
+  /** The application's name, which identifies the schedules that it declares in code. Default: none. */
+  name: string;
+  /** How long a request is retried while the cluster is unavailable. Default: 15 s. */
+  timeout: Duration;
+  /** Default: `console`. */
+  logger: Logger;
+}>;
+
+const schedOptions = fields({
+  urls: list(text),
+  token: text,
+  namespace: text,
+  name: nonEmptyText,
+  timeout: milliseconds,
+  logger: (value, path) =>
+    (["info", "warn", "error"] as const).every((level) => typeof (value as Logger | null)?.[level] === "function")
+      ? (value as Logger)
+      : invalid(path, "an object with the methods info, warn and error", value),
+} satisfies Schema<SchedOptions>);
+
+/** A client of a Sched cluster, and the registry of an application's jobs. It does not need to be closed. */
+export class Sched {
+  readonly #transport: Transport;
+  readonly #services: DefinitionServices;
+  readonly #name: string | undefined;
+  readonly #logger: Logger;
+  readonly #handlers = new Map<string, Handler<unknown, unknown>>();
+  readonly #queues = new Set<string>();
+  readonly #schedules = new Map<string, WireScheduleSpec>();
+  #hasStartedWorker = false;
+
+  constructor(options: SchedOptions = {}) {
+    const { urls, token, namespace, name, timeout = 15_000, logger = console } = schedOptions(options, "options");
+    this.#transport = new Transport({
+      urls: urls ?? (process.env.SCHED_ENDPOINTS || "http://127.0.0.1:7070").split(","),
+      token,
+      namespace: namespace ?? process.env.SCHED_NAMESPACE,
+      timeoutMs: timeout,
+    });
+    this.#services = {
+      transport: this.#transport,
+      submitter: new Submitter(this.#transport),
+      declareSchedule: (schedule) => this.#declare(schedule),
+    };
+    this.#name = name;
+    this.#logger = logger;
+  }
+
+  /**
+   * Defines a job type. Omit the handler for jobs that another application runs.
+   *
+   * @throws {Error} The type already has a handler.
+   * @example
+   * const sched = new Sched();
+   * const receipt = sched.job("send-receipt", { queue: "mail" }, ({ order }, job) => job.print(order));
+   * await receipt.submit({ order: 7 }, { delay: "5m" });
+   */
+  job<Payload = void, Result = unknown>(
+    type: string,
+    options: JobOptions = {},
+    handler?: Handler<Payload, Result>,
+  ): JobDefinition<Payload, Serialized<Result>> {
+    const definition = new JobDefinition<Payload, Serialized<Result>>(this.#services, type, options);
+    if (handler === undefined) return definition;
+    if (typeof handler !== "function") invalid(`The handler of '${type}'`, "a function", handler);
+    if (this.#handlers.has(type)) throw new Error(`The job type '${type}' already has a handler. Use another type.`);
+    this.#handlers.set(type, handler as Handler<unknown, unknown>);
+    this.#queues.add(definition.queue);
+    return definition;
+  }
+
+  /** Looks up a job. Throws `SchedError` with the reason `JOB_NOT_FOUND` if it does not exist. */
+  handle(id: string): Promise<JobHandle> {
+    return JobHandle.find(this.#transport, id);
+  }
+
+  /** Cancels the waiting job and the running job of a unique key, and returns them. The key need not have a job. */
+  async cancelByKey(key: string): Promise<JobHandle[]> {
+    const path = `/v1/unique-keys/${encodeURIComponent(nonEmptyText(key, "The key"))}`;
+    const { jobs } = await this.#transport.request<{ jobs: WireSubmitted[] }>("DELETE", path);
+    return jobs.map((job) => new JobHandle(this.#transport, job));
+  }
+
+  /** Opens a batch, whose name has 1 to 100 characters. Opening it again with the same follow-ups is idempotent. */
+  async openBatch(name: string, options: BatchOptions = {}): Promise<Batch> {
+    const body = { name: nonEmptyText(name, "The batch name"), ...batchOptions(options, "options") };
+    await this.#transport.request("POST", "/v1/batches", { body });
+    return new Batch(this.#transport, name);
+  }
+
+  /** Looks up a batch. Throws `SchedError` with the reason `BATCH_NOT_FOUND` if it does not exist. */
+  async batch(name: string): Promise<Batch> {
+    const batch = new Batch(this.#transport, nonEmptyText(name, "The batch name"));
+    await batch.get();
+    return batch;
+  }
+
+  /** Sends any HTTP API request (see docs/reference/http-api.md). It is repeated after a transient failure. */
+  call<Response = unknown>(method: string, path: string, body?: object): Promise<Response> {
+    return this.#transport.request(method, path, { body });
+  }
+
+  /** Starts a worker inside the application's process. Call its `stop` method when the application shuts down. */
+  startWorker(options: WorkerOptions = {}): Worker {
+    return this.#start(options, false);
+  }
+
+  /** Runs a worker as the whole process, which exits after a graceful shutdown on SIGTERM or SIGINT. */
+  runWorker(options: WorkerOptions = {}): Promise<never> {
+    return runAsProcess(this.#start(options, true), this.#logger);
+  }
+
+  #start(options: WorkerOptions, ownsProcess: boolean): Worker {
+    const settings = workerSettings(options, [...this.#queues], ownsProcess);
+    const [transport, logger, name] = [this.#transport, this.#logger, this.#name];
+    const schedules = name === undefined ? undefined : new ScheduleSet(transport, logger, name, this.#schedules);
+    this.#hasStartedWorker = true;
+    return new Worker({ transport, logger, settings, handlers: this.#handlers }, schedules);
+  }
+
+  #declare(schedule: WireScheduleSpec): void {
+    const subject = `Cannot declare the schedule '${schedule.name}'`;
+    if (this.#name === undefined) throw new Error(`${subject}: name the application with new Sched({ name: "shop" }).`);
+    if (this.#hasStartedWorker) throw new Error(`${subject}: declare all schedules before a worker starts.`);
+    if (this.#schedules.has(schedule.name)) throw new Error(`${subject} twice. Use another name.`);
+    this.#schedules.set(schedule.name, schedule);
+  }
+}

@@ -1,0 +1,116 @@
+import { SubmitManyError } from "./errors.js";
+import { JobHandle } from "./handle.js";
+import {
+  buildSpec,
+  FollowUp,
+  type FollowUpOptions,
+  followUpOptions,
+  type JobOptions,
+  jobOptions,
+  type SetOptions,
+  type SubmitOptions,
+  setOptions,
+  submitOptions,
+} from "./options.js";
+import { type ScheduleOptions, scheduleOptions } from "./schedule-options.js";
+import type { Submitter } from "./submitter.js";
+import type { Transport } from "./transport.js";
+import { nonEmptyText } from "./validation.js";
+import type { WireJobSpec, WireScheduleSpec } from "./wire.js";
+
+// The compiler does not reject unknown properties in a function's return value by itself.
+type Exact<Options> = Options & Record<Exclude<keyof Options, keyof SubmitOptions>, never>;
+
+/** What a job definition needs from its client. */
+export interface DefinitionServices {
+  transport: Transport;
+  submitter: Submitter;
+  declareSchedule(schedule: WireScheduleSpec): void;
+}
+
+/**
+ * A job type with its options. The payload is JSON of up to 64 KiB. Invalid options and payloads throw `TypeError`,
+ * and a rejection by the cluster throws `SchedError`.
+ */
+export class JobDefinition<Payload, Result> {
+  readonly type: string;
+  readonly queue: string;
+  readonly #defaults: WireJobSpec;
+  readonly #services: DefinitionServices;
+
+  constructor(services: DefinitionServices, type: string, options: JobOptions) {
+    // The queue is always explicit, because a follow-up would otherwise inherit the queue of its parent.
+    this.#defaults = { type: nonEmptyText(type, "The job type"), queue: "default", ...jobOptions(options, "options") };
+    this.#services = services;
+    this.type = type;
+    this.queue = this.#defaults.queue;
+  }
+
+  /** Submits a job, and resolves when it is stored durably. Concurrent submissions share requests. */
+  async submit(payload: Payload, options: SubmitOptions = {}): Promise<JobHandle<Result>> {
+    return this.#send(this.#specOf(submitOptions(options, "options"), payload));
+  }
+
+  /**
+   * Submits one job per payload. For per-job options such as `id`, pass a function.
+   *
+   * @throws {SubmitManyError} Some jobs were rejected. The error has the outcome of each job.
+   */
+  async submitMany<Options extends SubmitOptions>(
+    payloads: Iterable<Payload>,
+    options: Omit<FollowUpOptions, "unique"> | ((payload: Payload, index: number) => Exact<Options>) = {},
+  ): Promise<JobHandle<Result>[]> {
+    const shared = typeof options === "function" ? {} : submitOptions(options, "options");
+    if ("id" in shared || "unique" in shared) {
+      throw new TypeError("Jobs cannot share an id or a unique key. Pass a function: (payload) => ({ id: ... }).");
+    }
+
+    const specs = Array.from(payloads, (payload, index) =>
+      this.#specOf(typeof options === "function" ? submitOptions(options(payload, index), "options") : shared, payload),
+    );
+    const results = await Promise.all(specs.map((spec) => this.#send(spec).catch((error: Error) => error)));
+    if (results.every((result) => result instanceof JobHandle)) return results;
+    throw new SubmitManyError(results);
+  }
+
+  /**
+   * Makes this the only waiting job of a unique key: it replaces a waiting job, and waits behind a running job. To
+   * order two calls for one key, await the first.
+   */
+  async set(key: string, payload: Payload, options: SetOptions = {}): Promise<JobHandle<Result>> {
+    const unique = { key: nonEmptyText(key, "The key"), on_conflict: "LATEST" };
+    return this.#send(this.#specOf({ ...setOptions(options, "options"), unique }, payload));
+  }
+
+  /** Describes a job for the options `onSuccess`, `onDead` and `onFinish`. Its delay starts when it is submitted. */
+  followUp(payload: Payload, options: FollowUpOptions = {}): FollowUp {
+    return new FollowUp(buildSpec(this.#defaults, followUpOptions(options, "options"), payload));
+  }
+
+  /** Declares a schedule, which the client's workers apply when they start. Requires the client option `name`. */
+  schedule(name: string, options: ScheduleOptions, payload: Payload): void {
+    const { job = {}, ...schedule } = scheduleOptions(options, "options");
+    this.#services.declareSchedule({
+      ...schedule,
+      name: nonEmptyText(name, "The schedule name"),
+      job: buildSpec(this.#defaults, job as Record<string, unknown>, payload),
+    });
+  }
+
+  /** Like `Sched.handle`, but with this definition's result type. */
+  handle(id: string): Promise<JobHandle<Result>> {
+    return JobHandle.find(this.#services.transport, id);
+  }
+
+  #specOf(overrides: Record<string, unknown>, payload: Payload): WireJobSpec {
+    if (overrides.batch && !overrides.id) {
+      throw new TypeError("A job in a batch needs an id, so that it is not added twice if the program starts over.");
+    }
+
+    return buildSpec(this.#defaults, overrides, payload);
+  }
+
+  async #send(spec: WireJobSpec): Promise<JobHandle<Result>> {
+    return new JobHandle(this.#services.transport, await this.#services.submitter.submit(spec));
+  }
+}

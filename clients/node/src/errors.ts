@@ -1,0 +1,123 @@
+import { inspect } from "node:util";
+import type { JobHandle, JobState } from "./handle.js";
+import { type Duration, duration } from "./validation.js";
+import type { WireError } from "./wire.js";
+
+const RESOURCE_EXHAUSTED = 8;
+export const UNAVAILABLE = 14;
+
+/** The cluster rejected a request, or no node responded. docs/reference/errors.md explains each reason. */
+export class SchedError extends Error {
+  override readonly name = "SchedError";
+  /** The gRPC status code. */
+  readonly code: number;
+  /** A reason such as `JOB_NOT_FOUND`. Empty if no node responded. */
+  readonly reason: string;
+  readonly metadata: Readonly<Record<string, string>>;
+
+  constructor(error: WireError, options?: ErrorOptions) {
+    super(error.message, options);
+    this.code = error.code;
+    this.reason = error.reason ?? "";
+    this.metadata = error.metadata ?? {};
+  }
+
+  /** Whether the same request may succeed later. */
+  get transient(): boolean {
+    return this.code === UNAVAILABLE || (this.code === RESOURCE_EXHAUSTED && this.reason !== "MESSAGE_TOO_LARGE");
+  }
+}
+
+/** Some jobs of a `submitMany` call were rejected. The other jobs were submitted. */
+export class SubmitManyError<Result = unknown> extends AggregateError {
+  override readonly name = "SubmitManyError";
+  /** The handle or the error of each job, in the order of the payloads. */
+  readonly results: ReadonlyArray<JobHandle<Result> | Error>;
+
+  constructor(results: ReadonlyArray<JobHandle<Result> | Error>) {
+    const errors = results.filter((result) => result instanceof Error);
+    super(errors, `${errors.length} of ${results.length} jobs were rejected. The first error: ${errors[0]?.message}`);
+    this.results = results;
+  }
+}
+
+/** A job has no result, because it finished in a state other than `SUCCEEDED`. */
+export class JobFailedError extends Error {
+  override readonly name = "JobFailedError";
+
+  constructor(
+    readonly id: string,
+    readonly state: JobState,
+    /** The error of the last attempt. */
+    readonly error: string | undefined,
+  ) {
+    super(`Job '${id}' is ${state}${error ? `: ${error}` : "."}`);
+  }
+}
+
+/** A job succeeded, but its result was too large or was not JSON. */
+export class ResultError extends Error {
+  override readonly name = "ResultError";
+
+  constructor(
+    readonly id: string,
+    problem: string,
+  ) {
+    super(`Job '${id}' succeeded, but its result is unavailable. ${problem}`);
+  }
+}
+
+/** Throw this from a handler to fail the job permanently, without retries. */
+export class Fail extends Error {
+  override readonly name = "Fail";
+}
+
+/** Throw this from a handler to run the job again in 1 s to 7 days. This does not use an attempt. */
+export class Snooze extends Error {
+  override readonly name = "Snooze";
+  readonly delay: string;
+
+  constructor(delay: Duration) {
+    super("The job was snoozed.");
+    this.delay = duration(delay, "The delay of Snooze");
+  }
+}
+
+const STOP_MESSAGES = {
+  CANCELLED: "The job was cancelled.",
+  RUN_TIMEOUT: "RUN_TIMEOUT: the job exceeded its run timeout.",
+  LEASE_LOST: "The worker lost the job's lease.",
+  WORKER_STOPPING: "The job did not finish within the worker's shutdown timeout.",
+};
+
+/** Why a handler is asked to stop. A job that was delivered late may see its run timeout as `CANCELLED`. */
+export type StopReason = keyof typeof STOP_MESSAGES;
+
+/** The `reason` of a handler's aborted signal. */
+export class JobAbortedError extends Error {
+  override readonly name = "AbortError";
+
+  constructor(readonly reason: StopReason) {
+    super(STOP_MESSAGES[reason]);
+  }
+}
+
+/** A worker stopped because too many handlers ignored their signal. Only a restart of the process frees them. */
+export class LostSlotsError extends Error {
+  override readonly name = "LostSlotsError";
+
+  constructor(readonly limit: number) {
+    super(
+      `The worker stopped, because ${limit} handlers (maxLostSlots) are still running after their signal was aborted. ` +
+        "Restart the process, and pass job.signal to every call that can hang.",
+    );
+  }
+}
+
+export function hasReason(error: unknown, ...reasons: string[]): error is SchedError {
+  return error instanceof SchedError && reasons.includes(error.reason);
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : inspect(error);
+}

@@ -1,0 +1,143 @@
+import { JobFailedError } from "./errors.js";
+import { decodeResult } from "./json.js";
+import { type DueOptions, dueOptions } from "./options.js";
+import type { Transport } from "./transport.js";
+import { fields, flag, nonEmptyText } from "./validation.js";
+import { waitUntil, watchUntil } from "./waiting.js";
+import type { WireJob, WireSubmitted } from "./wire.js";
+
+/** `SCHEDULED`, `READY` and `LEASED` jobs are unfinished. The other states are final. */
+export type JobState = "SCHEDULED" | "READY" | "LEASED" | "SUCCEEDED" | "DEAD" | "CANCELLED" | "EXPIRED" | "UNKNOWN";
+
+/** A snapshot of a job. */
+export interface JobInfo {
+  id: string;
+  type: string;
+  queue: string;
+  state: JobState;
+  /** The number of attempts so far, including the current attempt. */
+  attempts: number;
+  /** Whether the handler has been asked to stop. */
+  cancelling: boolean;
+  /** The due time of the job or of its next attempt. */
+  dueAt: Date | undefined;
+  finishedAt: Date | undefined;
+  /** The last progress report of the running handler. */
+  progress: { percent: number; note: string } | undefined;
+  /** The error of the last failed attempt. */
+  error: string | undefined;
+  /** Why an unfinished job is waiting. */
+  waitReason: string | undefined;
+  /** The ID of the follow-up job, once it has been submitted. */
+  followedBy: string | undefined;
+}
+
+export interface WaitOptions {
+  /** Ends the wait, but does not cancel anything. For a timeout, pass `AbortSignal.timeout(ms)`. */
+  signal?: AbortSignal | undefined;
+}
+
+type Changed<Name extends string> = { results: [Record<Name, { state: JobState }>] };
+
+const cancelOptions = fields({ force: flag });
+
+/** Refers to a submitted job. Its methods throw `SchedError` if the cluster rejects the request. */
+export class JobHandle<Result = unknown> {
+  readonly id: string;
+  /**
+   * True if a job with this ID or unique key already existed. The handle refers to that job. If you chose the ID, that
+   * job can also come from this call, when the client repeated its request after a lost response.
+   */
+  readonly duplicate: boolean;
+  readonly #transport: Transport;
+  #state: JobState;
+
+  constructor(transport: Transport, job: WireSubmitted) {
+    this.id = job.id;
+    this.duplicate = Boolean(job.duplicate || job.existing);
+    this.#transport = transport;
+    this.#state = job.state;
+  }
+
+  static async find<Result>(transport: Transport, id: string): Promise<JobHandle<Result>> {
+    return new JobHandle(transport, await transport.request<WireJob>("GET", jobPath(nonEmptyText(id, "The job ID"))));
+  }
+
+  /** The state in the last response that this handle received. */
+  get state(): JobState {
+    return this.#state;
+  }
+
+  /** Reads the job's current state. */
+  async get(): Promise<JobInfo> {
+    return this.#update(await this.#transport.request<WireJob>("GET", jobPath(this.id)));
+  }
+
+  /** Waits, through retries and outages, until the job is in any final state. */
+  async wait(options: WaitOptions = {}): Promise<JobInfo> {
+    return this.#update(await waitUntil(this.#transport, jobPath(this.id), isFinal, options));
+  }
+
+  /**
+   * Waits like `wait`, and returns the handler's result.
+   *
+   * @throws {JobFailedError} The job finished in a state other than `SUCCEEDED`.
+   * @throws {ResultError} The result exceeds 4 KiB or is not JSON.
+   */
+  async result(options: WaitOptions = {}): Promise<Result> {
+    const job = await waitUntil(this.#transport, jobPath(this.id), isFinal, options);
+    this.#state = job.state;
+    if (job.state !== "SUCCEEDED") throw new JobFailedError(job.id, job.state, job.error);
+    return decodeResult(job) as Result;
+  }
+
+  /** Yields the current state and then its changes. Updates may be skipped or repeated, except the final update. */
+  async *watch(options: WaitOptions = {}): AsyncGenerator<JobInfo, void> {
+    for await (const job of watchUntil(this.#transport, jobPath(this.id), isFinal, options)) yield this.#update(job);
+  }
+
+  /** Cancels the job. A running handler is asked to stop and may still succeed, unless `force` revokes its lease. */
+  async cancel(options: { force?: boolean | undefined } = {}): Promise<void> {
+    const body = { ids: [this.id], ...cancelOptions(options, "options") };
+    const { results } = await this.#transport.request<Changed<"cancelled">>("POST", "/v1/jobs:cancel", { body });
+    this.#state = results[0].cancelled.state;
+  }
+
+  /** Changes the due time of a waiting job, or runs a `DEAD` job again. */
+  async reschedule(options: DueOptions = {}): Promise<void> {
+    // If the job ran and failed after a lost response, a retry would run it again.
+    const request = { body: { ids: [this.id], ...dueOptions(options, "options") }, idempotent: false };
+    const { results } = await this.#transport.request<Changed<"changed">>("POST", "/v1/jobs:reschedule", request);
+    this.#state = results[0].changed.state;
+  }
+
+  toJSON(): { id: string; duplicate: boolean; state: JobState } {
+    return { id: this.id, duplicate: this.duplicate, state: this.#state };
+  }
+
+  #update(job: WireJob): JobInfo {
+    this.#state = job.state;
+    return {
+      id: job.id,
+      type: job.type,
+      queue: job.queue,
+      state: job.state,
+      attempts: job.attempts ?? 0,
+      cancelling: job.cancelling ?? false,
+      dueAt: job.due_at ? new Date(job.due_at) : undefined,
+      finishedAt: job.finished_at ? new Date(job.finished_at) : undefined,
+      progress: job.progress && { percent: job.progress.percent ?? 0, note: job.progress.note ?? "" },
+      error: job.error,
+      waitReason: job.wait_reason,
+      followedBy: job.followed_by,
+    };
+  }
+}
+
+function jobPath(id: string): string {
+  return `/v1/jobs/${encodeURIComponent(id)}`;
+}
+
+function isFinal({ state }: WireJob): boolean {
+  return state !== "SCHEDULED" && state !== "READY" && state !== "LEASED";
+}

@@ -1,0 +1,33 @@
+export type { Batch, BatchInfo, BatchState } from "./batch.js";
+export { Sched, type SchedOptions } from "./client.js";
+export type { JobDefinition } from "./definition.js";
+export {
+  Fail,
+  JobAbortedError,
+  JobFailedError,
+  LostSlotsError,
+  ResultError,
+  SchedError,
+  Snooze,
+  type StopReason,
+  SubmitManyError,
+} from "./errors.js";
+export type { JobHandle, JobInfo, JobState, WaitOptions } from "./handle.js";
+export type { Serialized } from "./json.js";
+export type { Logger } from "./logger.js";
+export type {
+  BatchOptions,
+  DueOptions,
+  FollowUp,
+  FollowUpOptions,
+  JobOptions,
+  RetryPolicy,
+  SetOptions,
+  SubmitOptions,
+  UniqueKey,
+} from "./options.js";
+export type { ScheduleOptions } from "./schedule-options.js";
+export type { Duration, Time } from "./validation.js";
+export type { Handler, JobContext } from "./worker/context.js";
+export type { WorkerOptions } from "./worker/settings.js";
+export type { Worker } from "./worker/worker.js";

@@ -1,0 +1,96 @@
+// Payloads and results are stored as JSON text, so that every client reads the same value, including a bare string.
+import { inspect } from "node:util";
+import { messageOf, ResultError } from "./errors.js";
+import type { WireLease, WireResult } from "./wire.js";
+
+const JSON_TYPE = "application/json";
+const NOT_STORED = "The handler's result could not be stored:";
+
+/** The type of a value after a round trip through JSON. For example, a `Date` becomes a string. */
+export type Serialized<T> = T extends { toJSON(): infer Json }
+  ? Json
+  : T extends object
+    ? { [Name in keyof T]: Serialized<T[Name]> }
+    : T;
+
+/** Returns the payload fields of a job. Bytes, and a string with a content type other than JSON, are sent as is. */
+export function encodePayload(payload: unknown, contentType: unknown): Record<string, string> {
+  if (payload === undefined) return {};
+  if (payload instanceof Uint8Array) {
+    return {
+      payload_base64: Buffer.from(payload).toString("base64"),
+      content_type: `${contentType ?? "application/octet-stream"}`,
+    };
+  }
+
+  const type = `${contentType ?? JSON_TYPE}`;
+  const isText = typeof payload === "string" && !isJson(type);
+  return { payload: isText ? payload : JSON.stringify(payload, rejectChangedPayload), content_type: type };
+}
+
+export function decodePayload({ payload, payload_base64: base64, content_type: type = "" }: WireLease): unknown {
+  // The API returns text with control characters as base64, and bytes that happen to be text or JSON as such.
+  if (base64 !== undefined) {
+    const bytes = Buffer.from(base64, "base64");
+    return isJson(type) ? JSON.parse(bytes.toString()) : type.startsWith("text/") ? bytes.toString() : bytes;
+  }
+
+  if (type === "application/octet-stream") {
+    return Buffer.from(typeof payload === "object" ? JSON.stringify(payload) : `${payload ?? ""}`);
+  }
+
+  return typeof payload === "string" && isJson(type) ? JSON.parse(payload) : payload;
+}
+
+/** Never throws. The handler has done its work, so an explanation replaces a result that is not JSON. */
+export function encodeResult(result: unknown): string | null {
+  try {
+    return JSON.stringify(result, rejectLostValue) ?? null;
+  } catch (error) {
+    return `${NOT_STORED} ${messageOf(error)}`;
+  }
+}
+
+/** Returns the result of a successful job. A result that is not JSON, as from a shell worker, is text or bytes. */
+export function decodeResult(job: WireResult): unknown {
+  if (job.deleted) throw new ResultError(job.id, "The job was deleted.");
+  if (job.result_truncated) {
+    throw new ResultError(job.id, "It exceeds 4 KiB. Store it elsewhere, and return a reference to it.");
+  }
+
+  const bytes = job.result_base64 === undefined ? undefined : Buffer.from(job.result_base64, "base64");
+  const result = bytes?.toString() ?? job.result;
+  if (typeof result !== "string") return result;
+  if (result.startsWith(NOT_STORED)) throw new ResultError(job.id, result);
+  return parseOr(result, bytes ?? result);
+}
+
+export function parseOr(json: string, fallback: unknown): unknown {
+  try {
+    return JSON.parse(json);
+  } catch {
+    return fallback;
+  }
+}
+
+function isJson(contentType: string): boolean {
+  return /^application\/([^;]+\+)?json\b/i.test(contentType);
+}
+
+// A handler would receive a string where its payload type promises a Date.
+function rejectChangedPayload(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  if (this[key] instanceof Date || typeof value === "function") throw notJson(key, this[key]);
+  return rejectLostValue(key, value);
+}
+
+// JSON.stringify would silently write {} or null for these values.
+function rejectLostValue(key: string, value: unknown): unknown {
+  const isLost = typeof value === "number" ? !Number.isFinite(value) : value instanceof Map || value instanceof Set;
+  if (isLost || value instanceof Promise) throw notJson(key, value);
+  return value;
+}
+
+function notJson(key: string, value: unknown): TypeError {
+  const place = key ? ` in '${key}'` : "";
+  return new TypeError(`JSON cannot represent ${inspect(value)}${place}. Use a string, number, array or plain object.`);
+}

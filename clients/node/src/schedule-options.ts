@@ -1,0 +1,108 @@
+import { type JobOptions, jobOptions } from "./options.js";
+import {
+  type Duration,
+  duration,
+  flag,
+  integer,
+  list,
+  message,
+  type Optional,
+  type Schema,
+  type Time,
+  text,
+  textMap,
+  time,
+} from "./validation.js";
+
+type OneOrMany<T> = T | readonly T[];
+
+/** When a schedule fires, and how it handles missed and overlapping runs. See docs/reference/schedule-syntax.md. */
+export type ScheduleOptions = Optional<{
+  /** Cron expressions, such as `30 2 * * *`. */
+  cron: OneOrMany<string>;
+  /** Fixed intervals, such as `15m`. */
+  every: OneOrMany<Duration>;
+  /** The time from which `every` is counted. Default: 1970-01-01T00:00Z. */
+  phase: Time;
+  /** Every n days at local times such as `09:00`, counted from the date `anchor`. */
+  everyDays: { days: number; at: OneOrMany<string>; anchor?: string | undefined };
+  /** RFC 5545 recurrence rules. */
+  rrule: OneOrMany<string>;
+  /** One-off times. A string without a UTC offset is in the schedule's time zone. */
+  at: OneOrMany<Time>;
+  /** Local dates or ranges without runs, such as `2031-12-24/2031-12-26`. */
+  exclude: OneOrMany<string>;
+  /** An IANA time zone. Default: UTC. */
+  timeZone: string;
+  /** What happens to local times that a clock change skips. */
+  dstGap: "NEXT_VALID" | "SKIP" | "SHIFT";
+  /** What happens to local times that occur twice. */
+  dstRepeat: "AUTO" | "FIRST" | "LAST" | "BOTH";
+  /** The inclusive start of the schedule. */
+  start: Time;
+  /** The exclusive end of the schedule. */
+  end: Time;
+  /** What happens when a run is due and `maxConcurrency` runs are active. Default: `SKIP`. */
+  overlap: "SKIP" | "BUFFER_ONE" | "BUFFER_ALL" | "CANCEL_OTHER" | "TERMINATE_OTHER" | "ALLOW_ALL";
+  /** The maximum number of active runs, 1 to 1,000. Default: 1. */
+  maxConcurrency: number;
+  /** Which missed runs start after an outage. Default: `LATEST`. */
+  misfire: "LATEST" | "SKIP" | "ALL";
+  /** How late a run may be without counting as missed, 1 s to 1 hour. Default: 1 minute. */
+  misfireThreshold: Duration;
+  /** How late a missed run may start. Default: no limit, or 1 hour with `misfire: "ALL"`. */
+  catchupWindow: Duration;
+  /** With `misfire: "ALL"`, the maximum number of missed runs to start, 1 to 1,000. Default: 100. */
+  maxMissed: number;
+  /** With `misfire: "ALL"`, the minimum interval between missed runs, up to 1 hour. Default: none. */
+  missedInterval: Duration;
+  /** Delays each run by up to this duration, at most 1 day. Default: none. */
+  jitter: Duration;
+  /** Completes the schedule after this many runs. Default: no limit. */
+  maxRuns: number;
+  /** Pauses the schedule after this many failed runs in a row. Default: never. */
+  pauseAfterFailures: number;
+  /** Applies the misfire policy to runs that were missed during a pause. Default: false. */
+  catchUp: boolean;
+  /** How long after its due time a run must have succeeded before an alert fires, 1 s to 1 year. */
+  lateAfter: Duration;
+  /** Creates the schedule paused. Default: false. */
+  paused: boolean;
+  /** The schedule's own labels. */
+  labels: Readonly<Record<string, string>>;
+  /** Instructions or a link for handling a failed run, up to 200 characters. */
+  runbook: string;
+  /** Overrides options of the job definition for this schedule's runs. */
+  job: JobOptions;
+}>;
+
+export const scheduleOptions = message({
+  cron: list(text),
+  every: list(duration),
+  phase: time,
+  everyDays: message({ days: integer, at: list(text), anchor: text }),
+  rrule: list(text),
+  at: list(time),
+  exclude: list(text),
+  timeZone: text,
+  dstGap: text,
+  dstRepeat: text,
+  start: time,
+  end: time,
+  overlap: text,
+  maxConcurrency: integer,
+  misfire: text,
+  misfireThreshold: duration,
+  catchupWindow: duration,
+  maxMissed: integer,
+  missedInterval: duration,
+  jitter: duration,
+  maxRuns: integer,
+  pauseAfterFailures: integer,
+  catchUp: flag,
+  lateAfter: duration,
+  paused: flag,
+  labels: textMap,
+  runbook: text,
+  job: jobOptions,
+} satisfies Schema<ScheduleOptions>);

@@ -1,0 +1,174 @@
+import { readFileSync } from "node:fs";
+import http, { type IncomingMessage } from "node:http";
+import https from "node:https";
+import { text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
+import { messageOf, SchedError, UNAVAILABLE } from "./errors.js";
+import { parseOr } from "./json.js";
+import type { WireError } from "./wire.js";
+
+// The time that a healthy node may take to respond. A long poll adds its wait time.
+const RESPONSE_MS = 15_000;
+
+// A stream without any data for this long is opened again, in case its connection is dead.
+const STREAM_IDLE_MS = 60_000;
+
+const UNKNOWN = 2;
+const TRANSIENT_STATUSES = [429, 502, 503, 504];
+const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
+
+export interface TransportSettings {
+  urls: readonly string[];
+  token: string | undefined;
+  namespace: string | undefined;
+  timeoutMs: number;
+}
+
+export interface RequestOptions {
+  /** JSON text, or a value to serialize. */
+  body?: unknown;
+  /** How long to retry transient failures. Default: the client's timeout. */
+  retryMs?: number;
+  /** How long the node may hold a long poll. */
+  waitMs?: number;
+  /** False for a request that must not be repeated if it may have taken effect. */
+  idempotent?: boolean;
+  signal?: AbortSignal | undefined;
+}
+
+/** Sends HTTP API requests, and retries transient failures on other nodes. */
+export class Transport {
+  readonly endpoints: Endpoints;
+  readonly timeoutMs: number;
+  readonly #token: string | undefined;
+  readonly #namespace: string | undefined;
+
+  constructor(settings: TransportSettings) {
+    this.endpoints = new Endpoints(settings.urls);
+    this.timeoutMs = settings.timeoutMs;
+    this.#token = settings.token;
+    this.#namespace = settings.namespace;
+  }
+
+  /** The request headers. The token file is read every time, so that the API token can be rotated. */
+  headers(): Record<string, string> {
+    const { SCHED_TOKEN, SCHED_TOKEN_FILE } = process.env;
+    const token = this.#token ?? (SCHED_TOKEN_FILE ? readFileSync(SCHED_TOKEN_FILE, "utf8").trim() : SCHED_TOKEN);
+    const headers = { "content-type": "application/json", "sched-client": "schedclient-node" };
+    return token ? { ...headers, authorization: `Bearer ${token}` } : headers;
+  }
+
+  async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<T> {
+    const { retryMs = this.timeoutMs, waitMs = 0, idempotent = true, signal } = options;
+    const body = typeof options.body === "object" ? JSON.stringify(options.body) : (options.body as string | undefined);
+    const deadline = performance.now() + retryMs;
+    for (let failures = 0; ; failures++) {
+      const [endpoint, headers] = [this.endpoints.current, this.headers()];
+      try {
+        const response = await this.#send(
+          endpoint,
+          path,
+          { method, headers, timeout: RESPONSE_MS + waitMs, signal },
+          body,
+        );
+        return (await read(endpoint, response)) as T;
+      } catch (cause) {
+        const error = this.#transientError(endpoint, cause, signal);
+        if (performance.now() >= deadline || (!idempotent && mayHaveApplied(error))) throw error;
+      }
+
+      await backOff(failures, signal);
+    }
+  }
+
+  /** Yields server-sent events, and reconnects whenever the stream ends, until the caller stops iterating. */
+  async *events<T>(path: string, signal: AbortSignal | undefined): AsyncGenerator<T, never> {
+    for (let failures = 0; ; failures++) {
+      const [endpoint, headers] = [this.endpoints.current, { ...this.headers(), accept: "text/event-stream" }];
+      try {
+        const response = await this.#send(endpoint, path, { method: "GET", headers, timeout: STREAM_IDLE_MS, signal });
+        if (response.statusCode !== 200) await read(endpoint, response);
+        for await (const { event, data } of parseEvents(response)) {
+          if (event === "error") throw new SchedError(JSON.parse(data));
+          failures = 0;
+          yield JSON.parse(data);
+        }
+      } catch (cause) {
+        this.#transientError(endpoint, cause, signal);
+      }
+
+      await backOff(failures, signal);
+    }
+  }
+
+  // Returns the error of a failed attempt if a retry may succeed, and throws it otherwise.
+  #transientError(endpoint: Endpoint, cause: unknown, signal: AbortSignal | undefined): SchedError {
+    signal?.throwIfAborted();
+    if (cause instanceof SchedError && !cause.transient) throw cause;
+    this.endpoints.failOver(endpoint);
+    if (cause instanceof SchedError) return cause;
+    const message = `${endpoint.url} is not responding (${codeOf(cause) ?? messageOf(cause)}).`;
+    return new SchedError({ code: UNAVAILABLE, message }, { cause });
+  }
+
+  // Waits as long as the node passes health checks. Redirects are not followed: the API token is only for this URL.
+  #send(endpoint: Endpoint, path: string, options: http.RequestOptions, body?: string): Promise<IncomingMessage> {
+    const url = new URL(endpoint.url + path);
+    if (this.#namespace) url.searchParams.set("namespace", this.#namespace);
+    return new Promise((resolve, reject) => {
+      const request = (url.protocol === "https:" ? https : http).request(url, options, (response) => {
+        endpoint.recordResponse();
+        resolve(response);
+      });
+      const watchdog = setInterval(async () => {
+        if (this.endpoints.canFailOver && !(await endpoint.isAlive()))
+          request.destroy(new Error("health check failed"));
+      }, SILENCE_MS);
+      request.on("close", () => clearInterval(watchdog));
+      request.on("timeout", () => request.destroy(new Error("timeout")));
+      request.on("error", reject);
+      request.end(body);
+    });
+  }
+}
+
+/** Waits before a retry: about 100 ms at first, and up to 2 s after many failures. */
+export async function backOff(failures: number, signal?: AbortSignal): Promise<void> {
+  const delayMs = Math.min(2_000, 100 * 1.3 ** failures) * (0.5 + Math.random() / 2);
+  await sleep(delayMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
+}
+
+async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unknown> {
+  const status = response.statusCode ?? 0;
+  const json = parseOr(await text(response), undefined) as Partial<WireError> | undefined;
+  if (status === 200 && json) return json;
+  if (typeof json?.code === "number" && json.message) throw new SchedError(json as WireError);
+  throw new SchedError({
+    code: TRANSIENT_STATUSES.includes(status) ? UNAVAILABLE : UNKNOWN,
+    message: `${endpoint.url} returned HTTP ${status}. Check that this is the URL of a Sched node.`,
+  });
+}
+
+async function* parseEvents(response: IncomingMessage): AsyncGenerator<{ event: string; data: string }> {
+  let pending = "";
+  for await (const chunk of response.setEncoding("utf8")) {
+    const blocks = (pending + chunk).split(/\r?\n\r?\n/);
+    pending = blocks.pop() ?? "";
+    for (const block of blocks) {
+      const lines = block.split(/\r?\n/);
+      const values = (field: string) =>
+        lines.filter((line) => line.startsWith(field)).map((line) => line.slice(field.length).trimStart());
+      const data = values("data:").join("\n");
+      if (data) yield { event: values("event:")[0] ?? "message", data };
+    }
+  }
+}
+
+function mayHaveApplied(error: SchedError): boolean {
+  return error.reason ? error.reason === "COMMIT_UNKNOWN" : !NOT_CONNECTED.includes(codeOf(error.cause) ?? "");
+}
+
+function codeOf(error: unknown): string | undefined {
+  return (error as NodeJS.ErrnoException | undefined)?.code;
+}

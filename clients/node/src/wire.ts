@@ -1,0 +1,96 @@
+// The JSON of the HTTP API, as far as this package reads it. Responses omit fields that are empty, 0 or false.
+import type { BatchState } from "./batch.js";
+import type { JobState } from "./handle.js";
+
+export interface WireError {
+  code: number;
+  message: string;
+  reason?: string;
+  metadata?: Record<string, string>;
+}
+
+export interface WireJobSpec {
+  type: string;
+  queue: string;
+  id?: string;
+  batch?: string;
+  headers?: Record<string, string>;
+  [field: string]: unknown;
+}
+
+export interface WireSubmitted {
+  id: string;
+  state: JobState;
+  duplicate?: boolean;
+  existing?: boolean;
+}
+
+export interface WireResult {
+  id: string;
+  result?: unknown;
+  result_base64?: string | undefined;
+  result_truncated?: boolean | undefined;
+  deleted?: boolean;
+}
+
+export interface WireJob extends WireResult {
+  type: string;
+  queue: string;
+  state: JobState;
+  cancelling?: boolean;
+  attempts?: number;
+  due_at?: string;
+  finished_at?: string;
+  progress?: { percent?: number; note?: string };
+  error?: string;
+  wait_reason?: string;
+  followed_by?: string;
+}
+
+export interface WireBatch {
+  name: string;
+  state: BatchState;
+  jobs?: string;
+  unfinished?: string;
+  finished?: { state: JobState; count?: string }[];
+  failed?: boolean;
+}
+
+export interface WireLease {
+  lease: string;
+  id: string;
+  type: string;
+  attempt: number;
+  execution_id: string;
+  fencing_token: string;
+  payload?: unknown;
+  payload_base64?: string;
+  content_type?: string;
+  headers?: Record<string, string>;
+  labels?: Record<string, string>;
+  key?: string;
+  batch?: string;
+  schedule?: string;
+  scheduled_fire_time_local?: string;
+  time_zone?: string;
+  run_timeout?: string;
+  parent_result?: unknown;
+  parent_result_base64?: string;
+  parent_result_truncated?: boolean;
+  cancelling?: boolean;
+}
+
+export type WireAck =
+  { success: string | null } | { retry: string } | { fail: string } | { snooze: string } | { unsupported_type: true };
+
+export interface WireScheduleSpec {
+  name: string;
+  labels?: Record<string, string>;
+  [field: string]: unknown;
+}
+
+export interface WireSchedule extends WireScheduleSpec {
+  etag: string;
+  state: "ACTIVE" | "PAUSED" | "COMPLETED";
+  pause_note?: string;
+}

@@ -1,0 +1,153 @@
+import { format, inspect } from "node:util";
+import { Fail, JobAbortedError, JobFailedError, messageOf, Snooze, type StopReason } from "../errors.js";
+import type { JobState } from "../handle.js";
+import { decodePayload, decodeResult, encodeResult } from "../json.js";
+import { traceRun } from "../tracing.js";
+import { invalid, milliseconds, text } from "../validation.js";
+import type { WireAck, WireLease } from "../wire.js";
+import type { Handler, JobContext } from "./context.js";
+import type { HeartbeatThread } from "./heartbeat-thread.js";
+import { Lease } from "./lease.js";
+import { JobOutput } from "./output.js";
+import type { WorkerServices } from "./settings.js";
+
+// More than the cluster stores of a result or an error, so that it still detects the truncation.
+const ACK_BYTES = 16_384;
+const NOTE_CHARACTERS = 256;
+
+// A heartbeat reports a run timeout as a cancellation, and the cluster's timer starts slightly before the worker's.
+const TIMEOUT_SKEW_MS = 1_000;
+
+export interface AttemptServices extends WorkerServices {
+  thread: HeartbeatThread;
+  /** Reports a handler that ignored its signal. `settled` resolves if it ever returns. */
+  onLostSlot(job: WireLease, settled: Promise<unknown>): void;
+}
+
+/** Runs the handler of one leased job and acks the outcome. */
+export class Attempt {
+  readonly #services: AttemptServices;
+  readonly #job: WireLease;
+  readonly #queue: string;
+  readonly #lease: Lease;
+  readonly #output: JobOutput;
+  readonly #controller = new AbortController();
+  #onAbort: (() => void) | undefined;
+
+  constructor(services: AttemptServices, queue: string, job: WireLease) {
+    this.#services = services;
+    this.#job = job;
+    this.#queue = queue;
+    const deadline = performance.now() + runTimeoutMs(job);
+    this.#lease = new Lease(services, services.thread, job, (reason) => {
+      const isTimeout = reason === "CANCELLED" && performance.now() > deadline - TIMEOUT_SKEW_MS;
+      this.abort(isTimeout ? "RUN_TIMEOUT" : reason);
+    });
+    this.#output = new JobOutput(services, job);
+  }
+
+  /**
+   * Runs the handler, unless `previous` is its outcome from an earlier delivery of the lease. Returns the ack if no
+   * node received it. Never throws.
+   */
+  async run(previous: WireAck | undefined): Promise<WireAck | undefined> {
+    const ack = previous ?? (await this.#execute());
+    await this.#output.close();
+    return (await this.#lease.ack(ack)) ? undefined : ack;
+  }
+
+  /** Asks a running handler to stop. Only the first reason counts. */
+  abort(reason: StopReason): void {
+    if (!this.#onAbort || this.#controller.signal.aborted) return;
+    this.#onAbort();
+    this.#controller.abort(new JobAbortedError(reason));
+  }
+
+  async #execute(): Promise<WireAck> {
+    const handler = this.#services.handlers.get(this.#job.type);
+    if (this.#job.cancelling) return { fail: "The job was cancelled before it started." };
+    if (!handler) return { unsupported_type: true };
+
+    const { stopGraceMs } = this.#services.settings;
+    const timeoutMs = runTimeoutMs(this.#job);
+    const timers = timeoutMs === Infinity ? [] : [setTimeout(() => this.abort("RUN_TIMEOUT"), timeoutMs)];
+    const abandoned = new Promise<undefined>((resolve) => {
+      this.#onAbort = () => timers.push(setTimeout(() => resolve(undefined), stopGraceMs));
+    });
+    const settled = this.#invoke(handler);
+    const ack = await Promise.race([settled, abandoned]);
+    this.#onAbort = undefined;
+    for (const timer of timers) clearTimeout(timer);
+    if (ack) return ack;
+
+    this.#services.onLostSlot(this.#job, settled);
+    return { retry: `${messageOf(this.#controller.signal.reason)} The handler did not stop within ${stopGraceMs} ms.` };
+  }
+
+  async #invoke(handler: Handler<unknown, unknown>): Promise<WireAck> {
+    const { signal } = this.#controller;
+    try {
+      const run = async () => handler(decodePayload(this.#job), this.#context());
+      const result = encodeResult(await traceRun(this.#job, this.#queue, run));
+      return { success: result && truncate(result) };
+    } catch (error) {
+      if (error instanceof Snooze) return { snooze: error.delay };
+      if (error instanceof Fail) return { fail: truncate(error.message || "The handler threw Fail.") };
+      const isAbort = signal.aborted && error instanceof Error && error.name === "AbortError";
+      const description = isAbort ? messageOf(signal.reason) : inspect(error);
+      this.#services.logger.warn(`Attempt ${this.#job.attempt} of job '${this.#job.id}' failed: ${description}`);
+      return { retry: truncate(description) };
+    }
+  }
+
+  #context(): JobContext {
+    const job = this.#job;
+    return {
+      id: job.id,
+      type: job.type,
+      queue: this.#queue,
+      attempt: job.attempt,
+      executionId: job.execution_id,
+      fencingToken: BigInt(job.fencing_token),
+      key: job.key,
+      headers: job.headers ?? {},
+      labels: job.labels ?? {},
+      batch: job.batch,
+      schedule: scheduleOf(job),
+      signal: this.#controller.signal,
+      progress: (percent, note = "") => {
+        if (!(percent >= 0 && percent <= 100)) invalid("The progress", "between 0 and 100", percent);
+        this.#lease.reportProgress(Math.floor(percent), truncate(text(note, "The note").slice(0, NOTE_CHARACTERS)));
+      },
+      print: (...values) => this.#output.write(format(...values)),
+      parentResult: <Result>() => parentResultOf(job) as Result,
+    };
+  }
+}
+
+function parentResultOf(job: WireLease): unknown {
+  const { "sched-parent": id, "sched-parent-state": state, "sched-parent-error": error } = job.headers ?? {};
+  if (id === undefined) throw new Error(`Job '${job.id}' has no parent job. Submit it as another job's onSuccess.`);
+  if (state !== "SUCCEEDED") throw new JobFailedError(id, state as JobState, error);
+  return decodeResult({
+    id,
+    result: job.parent_result,
+    result_base64: job.parent_result_base64,
+    result_truncated: job.parent_result_truncated,
+  });
+}
+
+export function runTimeoutMs({ run_timeout: timeout }: WireLease): number {
+  // A lease that is about to expire can have a negative remaining time, which the API writes as "none".
+  return timeout === undefined ? Infinity : timeout === "none" ? 0 : milliseconds(timeout, "run_timeout");
+}
+
+function scheduleOf(job: WireLease): JobContext["schedule"] {
+  const { schedule: name, scheduled_fire_time_local: localFireTime = "", time_zone: timeZone = "UTC" } = job;
+  return name === undefined ? undefined : { name, fireTime: new Date(localFireTime), localFireTime, timeZone };
+}
+
+// The round trip through UTF-8 also replaces unpaired surrogates, which the cluster would reject.
+function truncate(value: string): string {
+  return Buffer.from(value).toString("utf8", 0, ACK_BYTES);
+}

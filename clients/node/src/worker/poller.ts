@@ -1,0 +1,113 @@
+import { randomUUID } from "node:crypto";
+import { hostname } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf, type StopReason } from "../errors.js";
+import type { WireAck, WireLease } from "../wire.js";
+import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
+
+// A stopping worker lets its poll finish, so that no job is left in transit. This bounds the delay.
+const WAIT_MS = 2_000;
+const RETRY_MS = 3_000;
+const ERROR_PAUSE_MS = 2_000;
+const JOBS_PER_POLL = 100;
+
+// Far more than one session can have unacked. Older entries belong to leases that have expired.
+const UNSENT_ACKS_MAX = 10_000;
+
+interface PollResponse {
+  jobs: WireLease[];
+  stop?: boolean;
+}
+
+/** Polls one queue in one session, and runs its jobs. After a lost response, the next poll redelivers the jobs. */
+export class Poller {
+  readonly #services: AttemptServices;
+  readonly #queue: string;
+  readonly #session = randomUUID();
+  readonly #running = new Map<string, Attempt>();
+  readonly #unsentAcks = new Map<string, WireAck>();
+  #onSlotFreed = () => {};
+  #abortReason: StopReason | undefined;
+
+  constructor(services: AttemptServices, queue: string) {
+    this.#services = services;
+    this.#queue = queue;
+  }
+
+  /** Takes jobs until `stopping` is aborted, and then waits for the running jobs. Never throws. */
+  async run(stopping: AbortSignal, onDrain: () => void): Promise<void> {
+    let hasUnstartedJobs = false;
+    while (!stopping.aborted || hasUnstartedJobs) {
+      if (this.#running.size >= this.#services.settings.concurrency) {
+        await this.#slotFreed();
+        continue;
+      }
+
+      try {
+        // The wall clock also advances while the machine is suspended.
+        const sentAt = Date.now();
+        const { jobs, stop } = await this.#poll();
+        if (stop) onDrain();
+        hasUnstartedJobs = jobs.filter((job) => !this.#tryStart(job, sentAt)).length > 0;
+      } catch (error) {
+        hasUnstartedJobs = false;
+        this.#services.logger.error(`Cannot poll queue '${this.#queue}': ${messageOf(error)}`);
+        await sleep(ERROR_PAUSE_MS, undefined, { signal: stopping }).catch(() => {});
+      }
+    }
+
+    while (this.#running.size > 0) await this.#slotFreed();
+  }
+
+  /** Asks all handlers to stop, including those of a poll that is still in progress. */
+  abortAll(reason: StopReason): void {
+    this.#abortReason = reason;
+    for (const attempt of this.#running.values()) attempt.abort(reason);
+  }
+
+  #poll(): Promise<PollResponse> {
+    const { transport, settings } = this.#services;
+    const body = {
+      session: this.#session,
+      worker: `${hostname()}-${process.pid}`,
+      version: process.env.SCHED_WORKER_VERSION,
+      max: Math.min(JOBS_PER_POLL, settings.concurrency - this.#running.size),
+      wait: `${WAIT_MS}ms`,
+      session_ttl: `${settings.sessionTtlMs}ms`,
+      held_leases: [...this.#running.keys()],
+    };
+    const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
+    return transport.request("POST", path, { body, waitMs: WAIT_MS, retryMs: RETRY_MS });
+  }
+
+  // A response permits a start only while it is fresh. If the process was blocked in the meantime, the job may already
+  // run elsewhere. The next poll redelivers it if this session still holds its lease.
+  #tryStart(job: WireLease, sentAt: number): boolean {
+    const { sessionTtlMs, concurrency } = this.#services.settings;
+    if (this.#running.has(job.lease)) return true;
+    const isStale = Date.now() - sentAt > Math.min(sessionTtlMs / 2, WAIT_MS + runTimeoutMs(job));
+    if (isStale || this.#running.size >= concurrency) return false;
+
+    const attempt = new Attempt(this.#services, this.#queue, job);
+    this.#running.set(job.lease, attempt);
+    void this.#complete(job.lease, attempt);
+    if (this.#abortReason) attempt.abort(this.#abortReason);
+    return true;
+  }
+
+  // A job whose ack was lost is redelivered. Its outcome is remembered, so that its handler does not run again.
+  async #complete(lease: string, attempt: Attempt): Promise<void> {
+    const unsent = await attempt.run(this.#unsentAcks.get(lease));
+    this.#unsentAcks.delete(lease);
+    if (unsent) this.#unsentAcks.set(lease, unsent);
+    if (this.#unsentAcks.size > UNSENT_ACKS_MAX) this.#unsentAcks.delete(this.#unsentAcks.keys().next().value ?? "");
+    this.#running.delete(lease);
+    this.#onSlotFreed();
+  }
+
+  #slotFreed(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#onSlotFreed = resolve;
+    });
+  }
+}

@@ -1,0 +1,88 @@
+import type { Logger } from "../logger.js";
+import type { Transport } from "../transport.js";
+import {
+  type Converter,
+  type Duration,
+  fields,
+  invalid,
+  list,
+  milliseconds,
+  nonEmptyText,
+  type Optional,
+  positiveInteger,
+  type Schema,
+} from "../validation.js";
+import type { Handler } from "./context.js";
+
+export type WorkerOptions = Optional<{
+  /** The maximum number of concurrent jobs per queue. Default: 4. */
+  concurrency: number;
+  /** The queues to poll. Default: the queues of all job definitions with a handler. */
+  queues: readonly string[];
+  /** How long `stop` waits for running handlers before it aborts their signals, up to 7 days. Default: 20 s. */
+  shutdownTimeout: Duration;
+  /** How long a handler may run after its signal is aborted before its slot is lost, up to 7 days. Default: 5 s. */
+  stopGrace: Duration;
+  /** The number of lost slots at which the worker stops with a `LostSlotsError`. Default: 10. */
+  maxLostSlots: number;
+  /** How long the cluster waits for a silent worker before it reassigns its jobs, 10 s to 12 hours. Default: 50 s. */
+  sessionTtl: Duration;
+  /** How often a running job checks for cancellation, 10 ms to a quarter of `sessionTtl`. Default: a tenth. */
+  heartbeatInterval: Duration;
+}>;
+
+export interface WorkerSettings {
+  concurrency: number;
+  queues: string[];
+  shutdownTimeoutMs: number;
+  stopGraceMs: number;
+  maxLostSlots: number;
+  sessionTtlMs: number;
+  heartbeatIntervalMs: number;
+  /** Whether the worker may kill the process. */
+  ownsProcess: boolean;
+}
+
+/** What all parts of a worker share. */
+export interface WorkerServices {
+  transport: Transport;
+  logger: Logger;
+  settings: WorkerSettings;
+  handlers: ReadonlyMap<string, Handler<unknown, unknown>>;
+}
+
+function between(min: Duration, max: Duration): Converter<number> {
+  return (value, path) => {
+    const ms = milliseconds(value, path);
+    const isInRange = ms >= milliseconds(min, path) && ms <= milliseconds(max, path);
+    return isInRange ? Math.round(ms) : invalid(path, `between ${min} and ${max}`, value);
+  };
+}
+
+const workerOptions = fields({
+  concurrency: positiveInteger,
+  queues: list(nonEmptyText),
+  shutdownTimeout: between("0s", "7d"),
+  stopGrace: between("0s", "7d"),
+  maxLostSlots: positiveInteger,
+  sessionTtl: between("10s", "12h"),
+  heartbeatInterval: milliseconds,
+} satisfies Schema<WorkerOptions>);
+
+export function workerSettings(options: WorkerOptions, handledQueues: string[], ownsProcess: boolean): WorkerSettings {
+  const given = workerOptions(options, "options");
+  const queues = [...new Set(given.queues ?? handledQueues)];
+  if (queues.length === 0) throw new Error("The worker has no queue to poll. Define a job with a handler first.");
+  const sessionTtlMs = given.sessionTtl ?? 50_000;
+  const heartbeatInterval = between("10ms", `${sessionTtlMs / 4}ms`);
+  return {
+    concurrency: given.concurrency ?? 4,
+    queues,
+    shutdownTimeoutMs: given.shutdownTimeout ?? 20_000,
+    stopGraceMs: given.stopGrace ?? 5_000,
+    maxLostSlots: given.maxLostSlots ?? 10,
+    sessionTtlMs,
+    heartbeatIntervalMs: heartbeatInterval(given.heartbeatInterval ?? sessionTtlMs / 10, "options.heartbeatInterval"),
+    ownsProcess,
+  };
+}

@@ -1,0 +1,16 @@
+// The application of the worker processes in process.test.ts.
+import { Sched } from "schedclient";
+
+export const sched = new Sched();
+
+sched.job("block", {}, (ms: number) => {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+});
+sched.job("hang", {}, () => new Promise(() => console.log("hanging")));
+sched.job("forget", {}, () => void Promise.reject(new Error("too late")));
+sched.job("until-signal", {}, (signal: string) => {
+  return new Promise((resolve) => {
+    process.once(signal, resolve);
+    console.log("waiting");
+  });
+});

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { describe, it, type TestContext } from "node:test";
+import type { WorkerOptions } from "schedclient";
+import { connect, Program } from "./support.js";
+
+const CLI = [process.execPath, "dist/cli.js", "build/app.js"];
+
+async function start(t: TestContext, command: string[]) {
+  const context = await connect();
+  return { ...context, worker: new Program(t, command, { SCHED_NAMESPACE: context.namespace }) };
+}
+
+function script(method: "runWorker" | "startWorker", options: WorkerOptions): string[] {
+  const code = `(await import("./build/app.js")).sched.${method}(${JSON.stringify(options)});`;
+  return [process.execPath, "--input-type=module", "-e", code];
+}
+
+describe("worker process", { concurrency: true }, () => {
+  it("a handler that blocks the event loop beyond the session TTL runs once", async (t) => {
+    const { sched, worker } = await start(t, script("runWorker", { sessionTtl: "10s" }));
+
+    const handle = await sched.job<number>("block", { delivery: "AT_MOST_ONCE" }).submit(14_000);
+
+    const { state, attempts } = await handle.wait();
+    assert.deepEqual([state, attempts], ["SUCCEEDED", 1]);
+    await worker.prints(handle.id);
+  });
+
+  it("an event loop that stays blocked after a run timeout kills the process", async (t) => {
+    const { sched, worker } = await start(t, script("runWorker", { sessionTtl: "10s" }));
+
+    await sched.job<number>("block", { runTimeout: "3s" }).submit(600_000);
+
+    assert.equal(await worker.exit, "SIGKILL");
+  });
+
+  for (const method of ["runWorker", "startWorker"] as const) {
+    it(`with ${method}, the limit of lost slots exits with code 1`, async (t) => {
+      const { sched, worker } = await start(t, script(method, { stopGrace: 10, maxLostSlots: 1 }));
+
+      const handle = await sched.job("hang", { runTimeout: "10s", retry: { maxAttempts: 1 } }).submit();
+
+      assert.deepEqual([await worker.exit, (await handle.get()).state], [1, "DEAD"]);
+    });
+  }
+
+  for (const signal of ["SIGTERM", "SIGINT"] as const) {
+    it(`${signal} finishes the running job, and an unhandled rejection does not end the process`, async (t) => {
+      const { sched, worker } = await start(t, CLI);
+      await (await sched.job("forget").submit()).result();
+      const handle = await sched.job<string>("until-signal").submit(signal);
+      await worker.prints("waiting");
+
+      worker.process.kill(signal);
+
+      assert.deepEqual([await worker.exit, (await handle.get()).state], [0, "SUCCEEDED"]);
+    });
+  }
+
+  it("a second signal exits immediately", async (t) => {
+    const { sched, worker } = await start(t, [...CLI, "--shutdown-timeout", "1h", "--concurrency", "1"]);
+    await sched.job("hang").submit();
+    await worker.prints("hanging");
+
+    worker.process.kill("SIGTERM");
+    worker.process.kill("SIGINT");
+
+    assert.ok([130, 143].includes((await worker.exit) as number));
+  });
+
+  it("invalid arguments exit with code 2", async (t) => {
+    assert.equal(await new Program(t, [...CLI, "--concurrency", "many"]).exit, 2);
+  });
+});

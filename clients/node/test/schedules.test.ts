@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { it } from "node:test";
+import type { JobContext } from "schedclient";
+import { ScheduleSet } from "../dist/schedule-set.js";
+import { Transport } from "../dist/transport.js";
+import { connect, deferred, eventually, type Json, NODE_URL, SILENT, work } from "./support.js";
+
+async function setUp() {
+  const { sched, namespace, read } = await connect();
+  const transport = new Transport({ urls: [NODE_URL], namespace, token: undefined, timeoutMs: 60_000 });
+
+  /** Starts a process of the build that declares these cron expressions, and lets it settle. */
+  const deploy = async (crons: Record<string, string>, set = "app") => {
+    const declared = Object.entries(crons).map(([name, cron]) => [name, { name, cron, job: { type: "t" } }] as const);
+    const build = new ScheduleSet(transport, SILENT, set, new Map(declared));
+    for (let pass = 0; pass < 4; pass++) await build.reconcile();
+    return build;
+  };
+  const list = async () =>
+    (await read("schedules")).schedules.map(({ name, cron, state }: Json) => `${name} ${cron} ${state}`).sort();
+  const change = (verb: string, name: string) => sched.call("POST", `/v1/schedules:${verb}`, { names: [name] });
+  return { sched, deploy, list, change };
+}
+
+it("a declared schedule runs its job, and a stopped worker releases the set", async (t) => {
+  const { sched, client, read } = await connect({ name: "app" });
+  const ran = deferred<[number, JobContext]>();
+  const job = sched.job("t", {}, (payload: number, job) => ran.resolve([payload, job]));
+  const older = client({ name: "app" });
+  older.job("t").schedule("s", { cron: "@yearly" });
+  work(t, older, { queues: ["idle"] });
+  await eventually(async () => (await read("schedules")).schedules[0]);
+  job.schedule("s", { every: "1s", timeZone: "Asia/Tokyo" }, 7);
+
+  const worker = work(t, sched);
+
+  const [payload, { schedule }] = await ran.promise;
+  assert.deepEqual([payload, schedule?.name, schedule?.timeZone], [7, "s", "Asia/Tokyo"]);
+  assert.ok(Math.abs(Date.now() - Number(schedule?.fireTime)) < 600_000);
+  assert.throws(() => job.schedule("late", { every: "1s" }, 7));
+  await worker.stop();
+  work(t, older, { queues: ["idle"] });
+  await eventually(async () => (await read("schedules/s")).cron?.[0] === "@yearly");
+});
+
+it("an old build changes nothing during a rolling deploy, and takes over after a rollback", async () => {
+  const { deploy, list } = await setUp();
+  const before = { kept: "@yearly", removed: "@yearly" };
+  const old = await deploy(before);
+  const current = await deploy({ kept: "@monthly", added: "@yearly" });
+
+  const restarted = await deploy(before);
+  await restarted.release();
+  assert.deepEqual(await list(), ["added @yearly ACTIVE", "kept @monthly ACTIVE", "removed @yearly PAUSED"]);
+
+  // This process of the old build never saw that it had lost the set.
+  await current.release();
+  await old.reconcile();
+  assert.deepEqual(await list(), ["added @yearly PAUSED", "kept @yearly ACTIVE", "removed @yearly ACTIVE"]);
+});
+
+it("a deleted schedule stays deleted until its declaration changes", async () => {
+  const { deploy, list, change } = await setUp();
+  await deploy({ s: "@yearly" });
+  await change("delete", "s");
+
+  await deploy({ s: "@yearly", other: "@yearly" });
+  assert.deepEqual(await list(), ["other @yearly ACTIVE"]);
+  await deploy({ s: "@monthly", other: "@yearly" });
+  assert.deepEqual(await list(), ["other @yearly ACTIVE", "s @monthly ACTIVE"]);
+});
+
+it("an operator's pause outlasts deployments", async () => {
+  const { deploy, list, change } = await setUp();
+  await deploy({ early: "@yearly", late: "@yearly" });
+  await change("pause", "early");
+  await deploy({});
+  await change("resume", "late");
+  await change("pause", "late");
+
+  await deploy({ early: "@monthly", late: "@monthly" });
+
+  assert.deepEqual(await list(), ["early @monthly PAUSED", "late @monthly PAUSED"]);
+});
+
+it("a manual schedule is adopted, and neither another set's schedule nor an invalid one blocks the rest", async () => {
+  const { sched, deploy, list } = await setUp();
+  await sched.call("POST", "/v1/schedules", { schedules: { name: "manual", cron: "@yearly", job: { type: "t" } } });
+  await deploy({ foreign: "@yearly" }, "other-app");
+
+  await deploy({ foreign: "@monthly", invalid: "never", manual: "@monthly" });
+
+  assert.deepEqual(await list(), ["foreign @yearly ACTIVE", "manual @monthly ACTIVE"]);
+});
+
+it("a schedule needs the application's name and a name of its own", async () => {
+  const { sched, client } = await connect();
+  const job = client({ name: "app" }).job("t");
+  job.schedule("s", { cron: "@daily" });
+
+  assert.throws(() => job.schedule("s", { cron: "@daily" }));
+  assert.throws(() => sched.job("t").schedule("s", { cron: "@daily" }));
+});

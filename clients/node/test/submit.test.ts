@@ -1,0 +1,159 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { json } from "node:stream/consumers";
+import { it } from "node:test";
+import { Sched, SchedError, SubmitManyError } from "schedclient";
+import { connect, freePort, type Json, NODE_URL, proxy } from "./support.js";
+
+it("a repeated ID or unique key returns a duplicate handle", async () => {
+  const job = (await connect()).sched.job<number>("t");
+  const unique = { key: "k", onConflict: "RETURN_EXISTING" } as const;
+
+  const first = await job.submit(1, { id: "a/b", delay: "1h", unique });
+  const repeated = await job.submit(1, { id: "a/b", delay: "1h", unique });
+  const existing = await job.submit(2, { unique });
+
+  assert.deepEqual(first.toJSON(), { id: "a/b", duplicate: false, state: "SCHEDULED" });
+  for (const handle of [repeated, existing]) assert.deepEqual(handle.toJSON(), { ...first.toJSON(), duplicate: true });
+  await assert.rejects(job.submit(3, { id: "a/b" }), { reason: "JOB_ID_REUSED", metadata: { id: "a/b" } });
+});
+
+it("concurrent submissions share requests within the size limits", async (t) => {
+  const sizes: number[] = [];
+  const url = await proxy(t, ({ body, pass }) => {
+    if (body.jobs) sizes.push(body.jobs.length);
+    return pass();
+  });
+  const job = (await connect({ urls: [url] })).sched.job<Json>("t");
+
+  const handles = await Promise.all(Array.from({ length: 1_200 }, (_, number) => job.submit(number)));
+  assert.deepEqual(new Set(sizes.splice(0)), new Set([1_000, 200]));
+  await job.submitMany(Array(70).fill("я".repeat(32_000)));
+
+  assert.equal(new Set(handles.map(({ id }) => id)).size, 1_200);
+  assert.match(handles[0]?.id ?? "", /^[\da-f]{8}-[\da-f]{4}-7[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+  assert.deepEqual(new Set(sizes), new Set([49, 21]));
+});
+
+it("an invalid job does not fail the others in its request", async () => {
+  const { sched, list } = await connect();
+  const payloads = ["a", "x".repeat(70_000), "b", "unparsable", "c"];
+
+  const error = await sched
+    .job<string>("t")
+    .submitMany(payloads, (payload) => ({ due: payload === "unparsable" ? "soon" : undefined }))
+    .catch((error) => error);
+
+  assert.ok(error instanceof SubmitManyError);
+  assert.deepEqual(
+    error.results.map((result) => (result instanceof SchedError ? result.reason : "submitted")),
+    ["submitted", "PAYLOAD_TOO_LARGE", "submitted", "INVALID_FIELD", "submitted"],
+  );
+  assert.equal((await list()).length, 3);
+});
+
+it("a lost response or an unknown commit creates no second job", async (t) => {
+  let requests = 0;
+  const url = await proxy(t, async ({ path, response, upstream, pass }) => {
+    if (path !== "/v1/jobs:submit" || ++requests > 2) return pass();
+    const { results } = (await json(await upstream())) as Json;
+    if (requests === 1) return response.destroy();
+    const error = { code: 14, reason: "COMMIT_UNKNOWN", message: "The leader changed." };
+    return response.end(JSON.stringify({ results: [results[0], { error }] }));
+  });
+  const { sched, list } = await connect({ urls: [url] });
+
+  const handles = await sched.job<number>("t").submitMany([1, 2]);
+
+  assert.ok(requests >= 3 && handles.every(({ duplicate }) => !duplicate));
+  assert.deepEqual(new Set((await list()).map(({ id }: Json) => id)), new Set(handles.map(({ id }) => id)));
+});
+
+it("requests fail over from nodes that are down, unavailable or frozen", async (t) => {
+  const down = `http://127.0.0.1:${await freePort()}`;
+  const unavailable = await proxy(t, ({ response }) => response.writeHead(503).end());
+  const frozen = await proxy(t, () => {});
+  const { sched, client } = await connect({ urls: [down, unavailable, frozen, NODE_URL], timeout: "14s" });
+
+  await sched.job("t").submit();
+
+  const unreachable = client({ urls: [down], timeout: 0 }).job("t");
+  await assert.rejects(unreachable.submit(), { name: "SchedError", code: 14 });
+});
+
+it("the token file is read for each request, and redirects are not followed", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "sched-node-"));
+  const tokens: unknown[] = [];
+  const url = await proxy(t, ({ request, response }) => {
+    tokens.push(request.headers.authorization);
+    response.writeHead(307, { location: `${NODE_URL}/v1/queues` }).end();
+  });
+  const sched = new Sched({ urls: [url] });
+  process.env.SCHED_TOKEN_FILE = join(directory, "token");
+  t.after(() => {
+    delete process.env.SCHED_TOKEN_FILE;
+    rmSync(directory, { recursive: true });
+  });
+
+  for (const token of ["old", "new"]) {
+    writeFileSync(process.env.SCHED_TOKEN_FILE, `${token}\n`);
+    await assert.rejects(sched.call("GET", "/v1/queues"), SchedError);
+  }
+
+  assert.deepEqual(tokens, ["Bearer old", "Bearer new"]);
+});
+
+it("a payload that JSON would change is rejected", async () => {
+  const { sched, list } = await connect();
+  const job = sched.job<unknown>("t");
+
+  for (const value of [new Date(), 12n, new Map(), new Set(), Number.NaN, () => 1, Promise.resolve()]) {
+    await assert.rejects(job.submit({ value }), TypeError);
+    await assert.rejects(job.submitMany([1, value]), TypeError);
+  }
+
+  assert.deepEqual(await list(), []);
+});
+
+it("set replaces the waiting job of a key, and cancelByKey cancels it", async () => {
+  const { sched } = await connect();
+  const job = sched.job<number>("t");
+
+  const first = await job.set("user/1", 1, { delay: "1h" });
+  const second = await job.set("user/1", 2, { delay: "1h" });
+  assert.equal((await first.get()).state, "CANCELLED");
+
+  const cancelled = await sched.cancelByKey("user/1");
+  assert.deepEqual(cancelled[0]?.toJSON(), { id: second.id, duplicate: false, state: "CANCELLED" });
+  assert.deepEqual(await sched.cancelByKey("user/1"), []);
+  assert.equal((await job.set("user/1", 3, { delay: "1h" })).state, "SCHEDULED");
+});
+
+it("a job can be looked up, rescheduled and cancelled", async () => {
+  const { sched } = await connect();
+  const due = new Date("2040-01-01T00:00:00Z");
+  await sched.job("t").submit(undefined, { id: "a/b?", delay: "1h" });
+
+  const handle = await sched.handle("a/b?");
+  await handle.reschedule({ due });
+  assert.deepEqual((await handle.get()).dueAt, due);
+  await handle.cancel();
+
+  assert.equal(handle.state, "CANCELLED");
+  await assert.rejects(handle.reschedule(), { reason: "ALREADY_FINISHED" });
+  await assert.rejects(sched.handle("none"), { reason: "JOB_NOT_FOUND" });
+});
+
+it("reschedule is not repeated after a lost response", async (t) => {
+  let requests = 0;
+  const url = await proxy(t, ({ path, response, pass }) =>
+    path.endsWith(":reschedule") && ++requests === 1 ? response.destroy() : pass(),
+  );
+  const handle = await (await connect({ urls: [url] })).sched.job("t").submit();
+
+  await assert.rejects(handle.reschedule({ delay: "1h" }), { code: 14 });
+
+  assert.equal(requests, 1);
+});

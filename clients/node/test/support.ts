@@ -1,0 +1,132 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer, request as forward, type IncomingMessage, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import type { TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { Sched, type SchedOptions, type Worker, type WorkerOptions } from "schedclient";
+
+// biome-ignore lint/suspicious/noExplicitAny: Tests read raw API responses.
+export type Json = any;
+
+export const NODE_URL = process.env.SCHED_ENDPOINTS ?? "";
+export const PACKAGE = fileURLToPath(new URL("..", import.meta.url));
+export const SILENT = { info() {}, warn() {}, error() {} };
+
+/** Creates a namespace for one test, and returns a client of it. */
+export async function connect(options: SchedOptions = {}) {
+  const namespace = `n${randomUUID()}`;
+  await new Sched({ timeout: "1m" }).call("PUT", `/v1/namespaces/${namespace}`, {});
+  const direct = new Sched({ namespace, timeout: "1m" });
+  const client = (more: SchedOptions = {}) => new Sched({ namespace, logger: SILENT, timeout: "1m", ...more });
+  const read = (path: string) => direct.call<Json>("GET", `/v1/${path}`);
+
+  // A page of jobs can be empty although more pages follow.
+  const list = async (filter = "", token = ""): Promise<Json[]> => {
+    const page = await read(`jobs?${filter}${token && `&page_token=${encodeURIComponent(token)}`}`);
+    return page.next_page_token ? [...page.jobs, ...(await list(filter, page.next_page_token))] : page.jobs;
+  };
+  return { sched: client(options), namespace, client, read, list };
+}
+
+/** Starts a worker that stops with the test. */
+export function work(t: TestContext, sched: Sched, options: WorkerOptions = {}): Worker {
+  const worker = sched.startWorker({ heartbeatInterval: 100, shutdownTimeout: 0, stopGrace: "1m", ...options });
+
+  // The test need not wait for the last poll. The process does.
+  t.after(() => void worker.stop().catch(() => {}));
+  return worker;
+}
+
+/** Polls until the condition returns a truthy value, and returns that value. */
+export async function eventually<T>(condition: () => T | Promise<T>): Promise<NonNullable<T>> {
+  for (const deadline = Date.now() + 120_000; Date.now() < deadline; await sleep(100)) {
+    const value = await condition();
+    if (value) return value;
+  }
+
+  throw new Error(`Timed out waiting for ${condition}`);
+}
+
+export function deferred<T = void>() {
+  let resolve!: (value: T) => void;
+  const promise = new Promise<T>((onResolved) => {
+    resolve = onResolved;
+  });
+  return { promise, resolve };
+}
+
+export async function freePort(): Promise<number> {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const { port } = server.address() as AddressInfo;
+  await once(server.close(), "close");
+  return port;
+}
+
+export interface Exchange {
+  request: IncomingMessage;
+  response: ServerResponse;
+  path: string;
+  body: Json;
+  /** Sends the request to the node, and returns the node's response without passing it on. */
+  upstream(): Promise<IncomingMessage>;
+  /** Sends the request to the node, and passes its response on. */
+  pass(): Promise<void>;
+}
+
+/** Starts a proxy in front of the node, in which a test can observe requests and inject faults. Returns its URL. */
+export async function proxy(t: TestContext, handle: (exchange: Exchange) => unknown): Promise<string> {
+  const server = createServer(async (request, response) => {
+    try {
+      const raw = await text(request);
+      const upstream = async () => {
+        const sent = forward(NODE_URL + request.url, { method: request.method }).end(raw);
+        return (await once(sent, "response"))[0] as IncomingMessage;
+      };
+      const pass = async () => {
+        const received = await upstream();
+        received.pipe(response.writeHead(received.statusCode ?? 500, received.headers));
+        response.on("close", () => received.destroy());
+      };
+      const path = request.url?.split("?")[0] ?? "";
+      await handle({ request, response, path, body: JSON.parse(raw || "{}"), upstream, pass });
+    } catch {
+      response.destroy();
+    }
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** A child process that is killed when its test ends. */
+export class Program {
+  readonly process: ChildProcess;
+  /** The exit code, or the name of the signal that killed the process. */
+  readonly exit: Promise<number | string>;
+  output = "";
+
+  constructor(t: TestContext, [program = "", ...args]: string[], env: Record<string, string> = {}, cwd = PACKAGE) {
+    this.process = spawn(program, args, { cwd, env: { ...process.env, ...env } });
+    this.exit = once(this.process, "close").then(([code, signal]) => code ?? signal);
+    for (const stream of [this.process.stdout, this.process.stderr]) {
+      stream?.on("data", (data) => {
+        this.output += data;
+      });
+    }
+
+    t.after(() => this.process.kill("SIGKILL"));
+  }
+
+  async prints(expected: string): Promise<void> {
+    await eventually(() => {
+      if (this.output.includes(expected)) return true;
+      if (this.process.stdout?.closed) throw new Error(`The process exited without '${expected}':\n${this.output}`);
+      return false;
+    });
+  }
+}

@@ -1,0 +1,202 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { json } from "node:stream/consumers";
+import { describe, it } from "node:test";
+import { Fail, type JobContext, LostSlotsError, Snooze, type StopReason } from "schedclient";
+import { connect, deferred, eventually, type Json, proxy, work } from "./support.js";
+
+// A job with one attempt never starts if its lease expires in transit, so run timeouts allow for a slow machine.
+const ONCE = { retry: { maxAttempts: 1 } };
+
+/** A handler that runs until its signal is aborted. */
+function stoppable() {
+  const [started, stopped] = [deferred(), deferred<StopReason>()];
+  const handler = async (_: unknown, { signal }: JobContext) => {
+    started.resolve();
+    await once(signal, "abort");
+    stopped.resolve(signal.reason.reason);
+    signal.throwIfAborted();
+  };
+  return { handler, started: started.promise, stopped: stopped.promise };
+}
+
+describe("worker", { concurrency: 6, timeout: 220_000 }, () => {
+  it("a failed job is retried with the same execution ID and a higher fencing token", async (t) => {
+    const { sched, read } = await connect();
+    const attempts: JobContext[] = [];
+    const options = { key: "k", headers: { h: "1" }, labels: { l: "2" }, retry: { delays: [1] } };
+    const job = sched.job("t", options, (_, job) => {
+      job.print("attempt %d", job.attempt, "я");
+      if (attempts.push(job) === 1) throw new Error("first");
+    });
+    work(t, sched);
+
+    const handle = await job.submit();
+    await handle.result();
+
+    const [first, second] = attempts as [JobContext, JobContext];
+    assert.deepEqual([first.attempt, second.attempt, second.executionId], [1, 2, first.executionId]);
+    assert.deepEqual([first.id, first.key, first.headers, first.labels], [handle.id, "k", { h: "1" }, { l: "2" }]);
+    assert.ok(second.fencingToken > first.fencingToken);
+    assert.equal((await read(`jobs/${handle.id}/output`)).data, "attempt 2 я\n");
+  });
+
+  it("each way to end a handler has its outcome", async (t) => {
+    const { sched, read } = await connect();
+    const thrown = [new Fail("no \ud800"), new Snooze("1h"), new Snooze("30d"), null, new Error("x".repeat(1e7))];
+    const job = sched.job("t", { retry: { delays: ["1h"] } }, (index: number) => Promise.reject(thrown[index]));
+    work(t, sched);
+
+    const handles = [...(await job.submitMany(thrown.keys())), await sched.job("unknown").submit()];
+
+    const outcomeOf = (job: Json) => (job.state === "DEAD" ? job.state : job.history?.at(-1)?.outcome);
+    assert.deepEqual(
+      await Promise.all(handles.map(({ id }) => eventually(async () => outcomeOf(await read(`jobs/${id}`))))),
+      ["DEAD", "SNOOZED", "FAILED", "FAILED", "FAILED", "UNSUPPORTED"],
+    );
+  });
+
+  it("as many handlers run at once as the concurrency allows", async (t) => {
+    const { sched, list } = await connect();
+    const release = deferred();
+    let [running, most, runs] = [0, 0, 0];
+    const job = sched.job("t", {}, async () => {
+      [most, runs] = [Math.max(most, ++running), runs + 1];
+      await release.promise;
+      running--;
+    });
+    const handles = await job.submitMany(Array(30).fill(undefined));
+    work(t, sched, { concurrency: 3 });
+
+    await eventually(() => running === 3);
+    assert.equal((await list("states=LEASED")).length, 3);
+    release.resolve();
+    await Promise.all(handles.map((handle) => handle.result()));
+
+    assert.deepEqual([most, runs], [3, 30]);
+  });
+
+  for (const [reason, state, options, force] of [
+    ["CANCELLED", "CANCELLED", {}, false],
+    ["LEASE_LOST", "CANCELLED", {}, true],
+    ["RUN_TIMEOUT", "DEAD", { ...ONCE, runTimeout: "10s" }, undefined],
+  ] as const) {
+    it(`the signal is aborted with ${reason}`, async (t) => {
+      const { sched } = await connect();
+      const { handler, started, stopped } = stoppable();
+      const handle = await sched.job("t", options, handler).submit(undefined);
+      work(t, sched, { heartbeatInterval: reason === "RUN_TIMEOUT" ? "12s" : 100 });
+
+      await started;
+      if (force !== undefined) await handle.cancel({ force });
+
+      assert.deepEqual([await stopped, (await handle.wait()).state], [reason, state]);
+    });
+  }
+
+  it("a hung handler's slot is replaced, until the limit stops the worker", async (t) => {
+    const { sched } = await connect();
+    const hanging: (() => void)[] = [];
+    const hang = sched.job("hang", { ...ONCE, runTimeout: "10s" }, () => new Promise<void>((end) => hanging.push(end)));
+    const healthy = sched.job("healthy", {}, () => "done");
+    const hung = await hang.submitMany([undefined, undefined]);
+    const worker = work(t, sched, { concurrency: 2, stopGrace: 10, maxLostSlots: 3 });
+    await eventually(() => hanging.length === 2);
+
+    assert.equal(await (await healthy.submit()).result(), "done");
+    for (const handle of hung) assert.equal((await handle.wait()).state, "DEAD");
+    assert.equal(worker.lostSlots, 2);
+    hanging[0]?.();
+    await eventually(() => worker.lostSlots === 1);
+
+    await hang.submitMany([undefined, undefined]);
+    await assert.rejects(worker.done, LostSlotsError);
+  });
+
+  it("stop waits for running jobs and takes no more", async (t) => {
+    const { sched } = await connect();
+    const [started, release] = [deferred(), deferred()];
+    const job = sched.job("t", {}, async (_, { signal }) => {
+      started.resolve();
+      await release.promise;
+      signal.throwIfAborted();
+    });
+    const first = await job.submit();
+    const worker = work(t, sched, { concurrency: 1, shutdownTimeout: "1m" });
+    await started.promise;
+    const second = await job.submit();
+
+    const stopped = worker.stop();
+    await second.get();
+    release.resolve();
+    await stopped;
+
+    assert.deepEqual([(await first.get()).state, (await second.get()).state], ["SUCCEEDED", "READY"]);
+  });
+
+  it("the shutdown timeout aborts the signal, and the job is retried", async (t) => {
+    const { sched } = await connect();
+    const { handler, started, stopped } = stoppable();
+    const handle = await sched.job("t", { retry: { delays: ["1h"] } }, handler).submit(undefined);
+    const worker = work(t, sched, { shutdownTimeout: 10 });
+    await started;
+
+    await worker.stop();
+
+    assert.deepEqual([await stopped, (await handle.get()).state], ["WORKER_STOPPING", "SCHEDULED"]);
+  });
+
+  it("a drained worker stops polling all its queues", async (t) => {
+    const { sched, read } = await connect();
+    const worker = work(t, sched, { queues: ["a", "b"] });
+    const { name } = await eventually(async () => (await read("workers")).workers[0]);
+
+    await sched.call("POST", `/v1/workers/${name}:drain`, {});
+
+    await worker.done;
+  });
+
+  it("a job runs once although its poll response and its acks are lost", async (t) => {
+    let [deliveries, acks, runs] = [0, 0, 0];
+    const url = await proxy(t, async ({ path, body, response, upstream, pass }) => {
+      if ("success" in body && ++acks <= 2) return acks === 1 ? response.destroy() : response.writeHead(500).end();
+      if (!path.endsWith(":poll")) return pass();
+      const polled = (await json(await upstream())) as Json;
+      return polled.jobs.length > 0 && ++deliveries === 1 ? response.destroy() : response.end(JSON.stringify(polled));
+    });
+    const { sched } = await connect({ urls: [url] });
+    const job = sched.job("t", { delivery: "AT_MOST_ONCE" }, () => ++runs);
+    work(t, sched);
+
+    assert.equal(await (await job.submit()).result(), 1);
+    assert.ok(runs === 1 && deliveries >= 3 && acks >= 3);
+  });
+
+  it("a job from a stale poll response does not start", async (t) => {
+    const [delivered, expired, polledAgain] = [deferred(), deferred(), deferred()];
+    let [isDelivered, runs] = [false, 0];
+    const url = await proxy(t, async ({ path, response, upstream, pass }) => {
+      if (!path.endsWith(":poll")) return pass();
+      if (isDelivered) return expired.promise.then(pass).then(polledAgain.resolve);
+      const polled = (await json(await upstream())) as Json;
+      if (polled.jobs.length > 0) {
+        isDelivered = true;
+        delivered.resolve();
+        await expired.promise;
+      }
+
+      return response.end(JSON.stringify(polled));
+    });
+    const { sched, client } = await connect({ urls: [url] });
+    const { id } = await sched.job("t", { delivery: "AT_MOST_ONCE" }, () => ++runs).submit();
+    work(t, sched, { sessionTtl: "10s" });
+
+    await delivered.promise;
+    assert.equal((await (await client().handle(id)).wait()).state, "UNKNOWN");
+    expired.resolve();
+    await polledAgain.promise;
+
+    assert.equal(runs, 0);
+    assert.equal(await (await sched.job("t").submit()).result(), 1);
+  });
+});
