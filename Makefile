@@ -223,7 +223,7 @@ test-clients: build
 
 # Update the PublicAPI.*.txt baselines.
 public-api: restore
-	@for project in sdk/Sdk hosting/Hosting testing/Testing aspire/Aspire; do \
+	@for project in sdk/Sdk hosting/Hosting efcore/EntityFrameworkCore testing/Testing aspire/Aspire; do \
 	  dotnet format analyzers clients/dotnet/$$project.csproj --no-restore --severity warn --diagnostics RS0016 RS0017 || exit 1; \
 	done
 

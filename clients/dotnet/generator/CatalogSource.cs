@@ -58,9 +58,8 @@ internal static class CatalogSource
                 + "the class. Make it public, or pass your own JobCatalog to AddSched.") + ")"
             : $"new JobCatalog(){string.Concat(handlers.Select(Line))}";
 
-    private static string Line(Handler handler) => handler.Message is null
-        ? $"\n            .Add<{handler.Type}>()"
-        : $"\n            .Add<{handler.Type}, {handler.Message}>()";
+    private static string Line(Handler handler) => "\n            .Add<"
+        + string.Join(", ", new[] { handler.Type, handler.Message, handler.Result }.OfType<string>()) + ">()";
 
     private static string Text(string text) => SymbolDisplay.FormatLiteral(text, quote: true);
 }

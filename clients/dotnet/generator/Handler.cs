@@ -8,11 +8,12 @@ namespace Sched.Hosting.Generator;
 /// </summary>
 /// <param name="Type">The fully qualified class name.</param>
 /// <param name="Message">The message type; null if there is none.</param>
+/// <param name="Result">The result type; null if there is none.</param>
 /// <param name="Schedule">The schedule of the class; null if there is none.</param>
 /// <param name="IsReachable">False if the class is inaccessible to the rest of the application.</param>
 /// <param name="SourceLocation">The location of the class's declaration.</param>
 internal sealed record Handler(
-    string Type, string? Message, Schedule? Schedule, bool IsReachable, SourceLocation? SourceLocation)
+    string Type, string? Message, string? Result, Schedule? Schedule, bool IsReachable, SourceLocation? SourceLocation)
 {
     private const string Library = "Sched.Hosting";
 
@@ -29,6 +30,7 @@ internal sealed record Handler(
             yield return new Handler(
                 NameOf(type),
                 job.TypeArguments.Length == 0 ? null : NameOf(job.TypeArguments[0]),
+                job.TypeArguments.Length < 2 ? null : NameOf(job.TypeArguments[1]),
                 Schedule.Of(type),
                 IsReachableFrom(program, type),
                 Generator.SourceLocation.Of(type));
@@ -44,7 +46,7 @@ internal sealed record Handler(
             .SelectMany(type => Of(type, program.Assembly))
             .Where(static handler => handler.IsReachable || handler.Schedule is not null);
 
-    /// <summary>The interfaces <c>IJob</c> and <c>IJob&lt;T></c> that a type implements.</summary>
+    /// <summary>The <c>IJob</c> interfaces, generic or not, that a type implements.</summary>
     public static IEnumerable<INamedTypeSymbol> JobsOf(INamedTypeSymbol type) =>
         type.AllInterfaces.Where(static each => each.Name == "IJob" && IsOurs(each));
 

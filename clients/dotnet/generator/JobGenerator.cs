@@ -65,8 +65,8 @@ public sealed class JobGenerator : IIncrementalGenerator
         SourceProductionContext output, ImmutableArray<Handler> found, ImmutableArray<string> jsonContexts)
     {
         // Deduplicate, because a partial class is found once per declaration.
-        Handler[] handlers =
-            [.. found.GroupBy(static each => (each.Type, each.Message)).Select(static each => each.First())];
+        Handler[] handlers = [.. found
+            .GroupBy(static each => (each.Type, each.Message, each.Result)).Select(static each => each.First())];
 
         // Inaccessible handlers from libraries (recognized by having no source location) are not compile errors.
         // Instead, the generated AddSched() throws if the application calls it.

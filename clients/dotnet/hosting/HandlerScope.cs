@@ -24,11 +24,16 @@ internal sealed partial class HandlerScope(
                 JobContextBatchExtensions.Give(job, services.GetRequiredService<JobClient>().BatchOf(job.BatchName));
             }
 
-            var hasRun = false;
+            if (!job.ParentResult.IsEmpty)
+            {
+                JobContextResultExtensions.Give(job, settings.Json);
+            }
+
+            var (hasRun, handling) = (false, Task.CompletedTask);
             await settings.RunAsync(job, services, () =>
             {
                 hasRun = true;
-                return entry.RunAsync(services, settings.Json, job, cancellationToken);
+                return handling = entry.RunAsync(services, settings.Json, job, cancellationToken);
             });
             if (!hasRun)
             {
@@ -43,7 +48,10 @@ internal sealed partial class HandlerScope(
                 Log.MayBeHalfDone(log, job.Id, job.Type, job.StopReason);
             }
 
-            return JobResult.Success();
+            // There is no result if the middleware has swallowed the handler's exception.
+            return entry.HasResult && handling is Task<byte[]> { IsCompletedSuccessfully: true } result
+                ? JobResult.Success(await result)
+                : JobResult.Success();
         }
         catch (JobFailedException failure)
         {

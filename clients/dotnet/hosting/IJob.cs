@@ -45,3 +45,40 @@ public interface IJob
     /// </param>
     Task RunAsync(JobContext job, CancellationToken cancellationToken);
 }
+
+/// <summary>Declares the result type of a message, so that <see cref="IJobWriter.StartAsync"/> can infer it.</summary>
+/// <typeparam name="TResult">The result type.</typeparam>
+#pragma warning disable CA1040 // An attribute cannot drive type inference.
+public interface IReturns<TResult>;
+#pragma warning restore CA1040
+
+/// <summary>Like <see cref="IJob{T}"/>, for a handler that returns a result.</summary>
+/// <typeparam name="TMessage">The message, which is stored as JSON.</typeparam>
+/// <typeparam name="TResult">The result, up to 4 KiB as JSON. It commits together with the job's success.</typeparam>
+/// <example>
+/// <code>
+/// var quote = await jobs.StartAsync(new Quote(6), id: "request-17");
+/// Price price = await quote.ResultAsync(cancellationToken);
+///
+/// public sealed record Quote(int Items) : IReturns&lt;Price&gt;;
+///
+/// public sealed record Price(decimal Total);
+///
+/// public sealed class Quotes : IJob&lt;Quote, Price&gt;
+/// {
+///     public Task&lt;Price&gt; RunAsync(Quote message, JobContext job, CancellationToken cancellationToken) =&gt;
+///         Task.FromResult(new Price(message.Items * 7m));
+/// }
+/// </code>
+/// </example>
+public interface IJob<in TMessage, TResult>
+    where TMessage : IReturns<TResult>
+{
+    /// <summary>Runs the job and returns its result; see <see cref="IJob{T}.RunAsync"/>.</summary>
+    /// <param name="message">The message that was submitted.</param>
+    /// <param name="job">The job: its ID, its attempt and its fencing token.</param>
+    /// <param name="cancellationToken">
+    /// Cancelled when the handler should stop. <see cref="JobContext.StopReason"/> gives the reason.
+    /// </param>
+    Task<TResult> RunAsync(TMessage message, JobContext job, CancellationToken cancellationToken);
+}

@@ -39,6 +39,39 @@ public sealed class JobCatalog
         });
     }
 
+    /// <summary>Registers the handler for a message type that has a result.</summary>
+    /// <typeparam name="TJob">The handler. Dependency injection creates it for each attempt.</typeparam>
+    /// <typeparam name="TMessage">The message type.</typeparam>
+    /// <typeparam name="TResult">The result type.</typeparam>
+    /// <returns>This catalog, for chaining.</returns>
+    /// <exception cref="ArgumentException">The message's job type already has a handler.</exception>
+    /// <exception cref="InvalidOperationException">A <c>[Job]</c> or <c>[Cron]</c> would have no effect.</exception>
+    public JobCatalog Add<[DynamicallyAccessedMembers(Constructors)] TJob, TMessage, TResult>()
+        where TJob : class, IJob<TMessage, TResult>
+        where TMessage : IReturns<TResult>
+    {
+        UnreadAttributes.CheckHandler(typeof(TJob), typeof(TMessage));
+        return Add(new JobEntry
+        {
+            Kind = JobKind.Of(typeof(TMessage)),
+            Message = typeof(TMessage),
+            Handler = typeof(TJob),
+            Service = ServiceDescriptor.Scoped<TJob, TJob>(),
+            HasResult = true,
+            RunAsync = RunAsync,
+        });
+
+        static async Task<byte[]> RunAsync(
+            IServiceProvider services, JsonSerializerOptions json, JobContext job, CancellationToken cancellationToken)
+        {
+            // Look the type up first, so that a result type that no JSON context lists fails before the work is done.
+            var type = json.GetTypeInfo(typeof(TResult));
+            var result = await services.GetRequiredService<TJob>()
+                .RunAsync(PayloadSerializer.Read<TMessage>(job, json), job, cancellationToken);
+            return PayloadSerializer.WriteResult(result, type);
+        }
+    }
+
     /// <summary>Registers a handler for jobs without a message.</summary>
     /// <typeparam name="TJob">The handler. Dependency injection creates it for each attempt.</typeparam>
     /// <param name="times">
@@ -138,6 +171,9 @@ internal sealed class JobEntry
         get;
         init;
     }
+
+    /// <summary>Whether the task from <see cref="RunAsync"/> has the serialized result as its value.</summary>
+    public bool HasResult { get; init; }
 
     public ScheduleTimes? Times { get; init; }
 

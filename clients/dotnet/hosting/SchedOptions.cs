@@ -91,8 +91,8 @@ public sealed class SchedOptions
 
     /// <summary>
     /// Returns a connection to the transactional outbox's database (PostgreSQL, SQL Server, MySQL, MariaDB or SQLite):
-    /// <c>_ => new NpgsqlConnection("...")</c>, or with EF Core <c>services =>
-    /// services.GetRequiredService&lt;ShopContext>().Database.GetDbConnection()</c>. Add more databases with <c>+=</c>.
+    /// <c>_ => new NpgsqlConnection("...")</c>. Add more databases with <c>+=</c>. With EF Core, call
+    /// <c>AddSchedOutbox</c> from Sched.EntityFrameworkCore instead.
     /// With an API token, <see cref="Namespace"/> must also be set. Default: null, no outbox.
     /// </summary>
     public Func<IServiceProvider, DbConnection>? Outbox { get; set; }

@@ -4,6 +4,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
 using Sched.Sdk;
 
 namespace Sched.Hosting;
@@ -48,12 +49,13 @@ public static class SchedServiceCollectionExtensions
         builder.Services.TryAddSingleton(TimeProvider.System);
         builder.Services
             .AddSingleton(services => WithCalls(jobs, builder.Services, services))
-            .AddSingleton(services => Settings(services.GetRequiredService<IConfiguration>(), configure))
+            .AddSingleton(services => Settings(services, configure))
             .AddSingleton(Client)
             .AddSingleton<JobKinds>()
             .AddSingleton<Outbox>()
 
             // Transient, so that each instance captures the current request's services.
+            .AddTransient<JobFactory>()
             .AddTransient<JobClient>()
             .AddTransient<IJobClient>(static services => services.GetRequiredService<JobClient>())
             .AddSingleton<DeclaredSchedules>()
@@ -77,11 +79,18 @@ public static class SchedServiceCollectionExtensions
     }
 
     // Reads the options at startup rather than at registration, so that tests can still change the configuration.
-    private static SchedOptions Settings(IConfiguration configuration, Action<SchedOptions>? configure)
+    private static SchedOptions Settings(IServiceProvider services, Action<SchedOptions>? configure)
     {
         var settings = new SchedOptions();
-        OptionsBinder.Read(configuration, settings);
+        OptionsBinder.Read(services.GetRequiredService<IConfiguration>(), settings);
         configure?.Invoke(settings);
+
+        // Other packages add to the options, as Sched.EntityFrameworkCore does for the outbox.
+        foreach (var addition in services.GetServices<IConfigureOptions<SchedOptions>>())
+        {
+            addition.Configure(settings);
+        }
+
         PayloadSerializer.Complete(settings.Json);
         return settings;
     }

@@ -1,12 +1,12 @@
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Storage;
 using Sched.Hosting;
 using Sched.Sdk;
 
 var builder = WebApplication.CreateBuilder(args);
 var file = builder.Configuration["Database"] ?? "shop.db";
 builder.Services.AddDbContext<Shop>(database => database.UseSqlite($"Data Source={file}"));
-builder.AddSched(sched => sched.Outbox = services => services.GetRequiredService<Shop>().Database.GetDbConnection());
+builder.Services.AddSchedOutbox<Shop>();
+builder.AddSched();
 
 var app = builder.Build();
 using (var scope = app.Services.CreateScope())
@@ -17,16 +17,14 @@ using (var scope = app.Services.CreateScope())
 app.MapHealthChecks("/health");
 app.MapPost("/orders", async (Order order, Shop shop, IJobClient jobs) =>
 {
-    await using var transaction = await shop.Database.BeginTransactionAsync();
     shop.Orders.Add(order);
+    var job = jobs.In(shop).Enqueue(new OrderPlaced(order.Id, order.Mail));
     await shop.SaveChangesAsync();
-    var job = await jobs.EnqueueAsync(transaction.GetDbTransaction(), new OrderPlaced(order.Id, order.Mail));
-    await transaction.CommitAsync();
-    return job;
+    return job.Id;
 });
 app.Run();
 
-internal sealed record OrderPlaced(int Order, string Mail);
+internal sealed record OrderPlaced(Guid Order, string Mail);
 
 internal sealed class SendConfirmation : IJob<OrderPlaced>
 {
@@ -36,7 +34,7 @@ internal sealed class SendConfirmation : IJob<OrderPlaced>
 
 internal sealed class Order
 {
-    public int Id { get; set; }
+    public Guid Id { get; set; }
 
     public required string Mail { get; set; }
 }

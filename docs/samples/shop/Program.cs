@@ -7,7 +7,7 @@ builder.AddSched();
 
 var app = builder.Build();
 app.MapHealthChecks("/health");
-app.MapPost("/orders", async (OrderPlaced order, IJobClient jobs) => await jobs.EnqueueAsync(order));
+app.MapPost("/orders", async (OrderPlaced order, IJobClient jobs) => (await jobs.EnqueueAsync(order)).Id);
 app.Run();
 
 internal sealed record OrderPlaced(int Order, string Mail);

@@ -92,6 +92,19 @@ public sealed partial class PackageTests(ExternalProjectDir outside, ITestOutput
         Assert.Equal(CommandsOf(await ReadAsync(guide)), CommandsOf(await ReadAsync(readme)));
 
     [Fact]
+    public async Task The_EF_Core_package_passes_on_the_source_generator_of_the_hosting_package()
+    {
+        const string Name = "Sched.EntityFrameworkCore";
+        await using var package = await ZipFile.OpenReadAsync(
+            Assert.Single(Directory.GetFiles(outside.Feed, $"{Name}.*.nupkg")), Cancelled);
+        using var reader = new StreamReader(await package.GetEntry($"{Name}.nuspec")!.OpenAsync(Cancelled));
+
+        Assert.Matches(
+            """<dependency id="Sched.Hosting" version="[^"]+" include="All" />""",
+            await reader.ReadToEndAsync(Cancelled));
+    }
+
+    [Fact]
     public async Task The_package_lists_the_licence_of_each_bundled_library()
     {
         const string Dir = "tools/schedd/";

@@ -37,6 +37,7 @@ public sealed class LayeringTests
         ],
         ["clients/dotnet/generator"] = [],
         ["clients/dotnet/aspire"] = ["clients/dotnet/hosting"],
+        ["clients/dotnet/efcore"] = ["clients/dotnet/hosting"],
         ["clients/dotnet/testing"] =
         [
             "clients/dotnet/hosting", "clients/dotnet/sdk", "engine/applier", "engine/calendar", "engine/core",
@@ -79,9 +80,11 @@ public sealed class LayeringTests
         ["Microsoft.CodeAnalysis.CSharp"] = ["clients/dotnet/generator"],
         ["Microsoft.CodeAnalysis.PublicApiAnalyzers"] =
         [
-            "clients/dotnet/aspire", "clients/dotnet/hosting", "clients/dotnet/sdk", "clients/dotnet/testing",
+            "clients/dotnet/aspire", "clients/dotnet/efcore", "clients/dotnet/hosting", "clients/dotnet/sdk",
+            "clients/dotnet/testing",
         ],
         ["Microsoft.Data.Sqlite"] = [],
+        ["Microsoft.EntityFrameworkCore.Relational"] = ["clients/dotnet/efcore"],
         ["Microsoft.EntityFrameworkCore.Sqlite"] = [],
         ["Microsoft.Extensions.Diagnostics.HealthChecks"] = ["clients/dotnet/hosting"],
         ["Microsoft.Extensions.Hosting"] = ["clients/dotnet/hosting"],
@@ -96,6 +99,7 @@ public sealed class LayeringTests
         ["Nerdbank.MessagePack"] = ["clients/dotnet/aspire"],
         ["NodaTime"] = ["clients/dotnet/testing", "engine/calendar"],
         ["Npgsql"] = [],
+        ["Npgsql.EntityFrameworkCore.PostgreSQL"] = [],
         ["OpenTelemetry"] = ["server"],
         ["OpenTelemetry.Exporter.OpenTelemetryProtocol"] = ["server"],
         ["Quartz"] = [],

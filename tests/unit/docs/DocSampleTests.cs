@@ -51,7 +51,7 @@ public sealed class DocSampleTests
     public void The_outbox_tables_match_the_docs() => Assert.All(
         [OutboxSql.PostgreSql, OutboxSql.SqlServer, OutboxSql.MySql, OutboxSql.Sqlite],
         static sql => Assert.Contains(
-            $"\n```sql\n{sql.Table}\n```\n", Text("docs/develop/outbox.md"), StringComparison.Ordinal));
+            $"\n```sql\n{sql.Tables}\n```\n", Text("docs/develop/outbox.md"), StringComparison.Ordinal));
 
     private static string Text(string path) => File.ReadAllText(Repository.Absolute(path));
 

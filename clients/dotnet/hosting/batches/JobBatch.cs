@@ -12,10 +12,10 @@ public sealed class JobBatch
     private const int Together = 4_000;
 
     private readonly SchedClient _client;
-    private readonly Func<Type, object, JobRequest> _jobFor;
+    private readonly JobFactory _factory;
 
-    internal JobBatch(string name, SchedClient client, Func<Type, object, JobRequest> jobFor) =>
-        (Name, _client, _jobFor) = (name, client, jobFor);
+    internal JobBatch(string name, SchedClient client, JobFactory factory) =>
+        (Name, _client, _factory) = (name, client, factory);
 
     /// <summary>The batch's name.</summary>
     public string Name { get; }
@@ -32,8 +32,23 @@ public sealed class JobBatch
     /// <exception cref="SchedException">
     /// A job was rejected, or no node responded. Other jobs may still have been submitted.
     /// </exception>
-    public async Task<BatchEnqueueResult> EnqueueManyAsync<T>(
+    public Task<BatchEnqueueResult> EnqueueManyAsync<T>(
         IEnumerable<T> messages, Func<T, string> id, CancellationToken cancellationToken = default)
+        where T : notnull => EnqueueManyAsync(messages, id, change: null, cancellationToken);
+
+    /// <summary>Submits jobs for many messages, with options.</summary>
+    /// <typeparam name="T">The message type.</typeparam>
+    /// <param name="messages">The messages. They are enumerated once and not buffered.</param>
+    /// <param name="id">Returns a deterministic ID for each message.</param>
+    /// <param name="change">Modifies each job: <c>(row, job) => job with { Priority = 7 }</c>.</param>
+    /// <param name="cancellationToken">Cancels the request. Some jobs may still be submitted.</param>
+    /// <returns>The number of added jobs and duplicates.</returns>
+    /// <exception cref="ArgumentException"><paramref name="change"/> sets an ID or a batch.</exception>
+    public async Task<BatchEnqueueResult> EnqueueManyAsync<T>(
+        IEnumerable<T> messages,
+        Func<T, string> id,
+        Func<T, JobRequest, JobRequest>? change,
+        CancellationToken cancellationToken = default)
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(messages);
@@ -42,8 +57,7 @@ public sealed class JobBatch
         foreach (var some in messages.Chunk(Together))
         {
             var results = await _client.SubmitManyAsync(
-                [.. some.Select(message => _jobFor(typeof(T), message) with { Batch = Name, Id = id(message) })],
-                cancellationToken);
+                [.. some.Select(message => JobFor(message, id(message), change))], cancellationToken);
             if (results.FirstOrDefault(static result => result.Error is not null)?.Error is { } error)
             {
                 throw error;
@@ -57,12 +71,23 @@ public sealed class JobBatch
     }
 
     /// <summary>Submits the job for one message.</summary>
-    /// <inheritdoc cref="EnqueueManyAsync" path="/typeparam|/returns|/exception"/>
+    /// <typeparam name="T">The message type.</typeparam>
     /// <param name="message">The message.</param>
     /// <param name="id">A deterministic ID for this message.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be submitted.</param>
     public Task<BatchEnqueueResult> EnqueueAsync<T>(T message, string id, CancellationToken cancellationToken = default)
         where T : notnull => EnqueueManyAsync([message], _ => id, cancellationToken);
+
+    /// <summary>Submits the job for one message, with options.</summary>
+    /// <typeparam name="T">The message type.</typeparam>
+    /// <param name="message">The message.</param>
+    /// <param name="id">A deterministic ID for this message.</param>
+    /// <param name="change">Modifies the job before it is submitted.</param>
+    /// <param name="cancellationToken">Stops waiting for the response. The job may still be submitted.</param>
+    public Task<BatchEnqueueResult> EnqueueAsync<T>(
+        T message, string id, Func<JobRequest, JobRequest>? change, CancellationToken cancellationToken = default)
+        where T : notnull =>
+        EnqueueManyAsync([message], _ => id, (_, job) => change?.Invoke(job) ?? job, cancellationToken);
 
     /// <summary>
     /// Closes the batch. When its last job finishes, the batch is done and its follow-ups are submitted.
@@ -71,4 +96,21 @@ public sealed class JobBatch
     /// <exception cref="SchedException">The batch does not exist, or no node responded.</exception>
     public Task CloseAsync(CancellationToken cancellationToken = default) =>
         _client.Batches.CloseAsync(Name, cancellationToken);
+
+    /// <summary>Waits until the batch is done or cancelled. It cannot be done before it is closed.</summary>
+    /// <param name="cancellationToken">Ends the wait. The batch continues.</param>
+    /// <returns>The batch, with the counts of its jobs by state.</returns>
+    public Task<BatchInfo> WaitAsync(CancellationToken cancellationToken = default) =>
+        _client.Batches.WaitAsync(Name, cancellationToken);
+
+    private JobRequest JobFor<T>(T message, string id, Func<T, JobRequest, JobRequest>? change)
+    {
+        var job = _factory.For(typeof(T), message, plain => (change?.Invoke(message, plain) ?? plain) switch
+        {
+            { Id: null, Batch: null } changed => changed,
+            _ => throw new ArgumentException(
+                $"The batch '{Name}' sets the ID and the batch of its jobs. Pass the ID as 'id'.", nameof(change)),
+        });
+        return job with { Batch = Name, Id = id };
+    }
 }

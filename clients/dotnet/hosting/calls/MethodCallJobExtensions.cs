@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Linq.Expressions;
 using Sched.Sdk;
 
@@ -10,79 +9,74 @@ namespace Sched.Hosting;
 /// </summary>
 public static class MethodCallJobExtensions
 {
-#pragma warning disable RS0026 // The overloads are unambiguous: a transaction is never a lambda.
     /// <summary>
     /// Submits a job that calls a method: <c>jobs.EnqueueAsync&lt;IMailer>(m => m.SendAsync("anna", default))</c>. The
     /// arguments are evaluated now, except that the worker supplies <see cref="CancellationToken"/> and
     /// <see cref="JobContext"/> parameters.
     /// </summary>
     /// <typeparam name="T">The service. Dependency injection creates it for each attempt.</typeparam>
-    /// <param name="jobs">The job client.</param>
+    /// <param name="jobs">The job client, or a transaction's writer.</param>
     /// <param name="call">The method call.</param>
-    /// <param name="change">Modifies the job before it is submitted. Default: it runs immediately.</param>
     /// <param name="cancellationToken">Stops waiting for the response. The job may still be submitted.</param>
-    /// <returns>The job's ID.</returns>
     /// <exception cref="InvalidOperationException">The application does not allow the call.</exception>
     /// <exception cref="NotSupportedException">An argument cannot be written as JSON.</exception>
     /// <exception cref="SchedException">The cluster rejected the job, or no node responded.</exception>
-    public static Task<string> EnqueueAsync<T>(
-        this IJobClient jobs,
-        Expression<Action<T>> call,
-        Func<JobRequest, JobRequest>? change = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(jobs);
-        return jobs.EnqueueAsync<LambdaExpression>(call, change, cancellationToken);
-    }
+    public static Task<JobHandle> EnqueueAsync<T>(
+        this IJobWriter jobs, Expression<Action<T>> call, CancellationToken cancellationToken = default) =>
+        jobs.EnqueueAsync<LambdaExpression>(call, cancellationToken);
 
-    /// <summary>
-    /// Adds a method-call job to your database transaction; see
-    /// <see cref="IJobClient.EnqueueAsync{T}(DbTransaction, T, Func{JobRequest, JobRequest}?, CancellationToken)"/>.
-    /// </summary>
-    /// <typeparam name="T">The service. Dependency injection creates it for each attempt.</typeparam>
-    /// <param name="jobs">The job client.</param>
-    /// <param name="transaction">The transaction.</param>
-    /// <param name="call">The method call.</param>
-    /// <param name="change">
-    /// Modifies the job before it is stored. A delay is measured from this call, not from the commit.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the request.</param>
-    /// <returns>The job's ID.</returns>
-    public static Task<string> EnqueueAsync<T>(
-        this IJobClient jobs,
-        DbTransaction transaction,
+    /// <summary>Submits a job that calls a method, with the options that <c>change</c> sets.</summary>
+    public static Task<JobHandle> EnqueueAsync<T>(
+        this IJobWriter jobs,
         Expression<Action<T>> call,
-        Func<JobRequest, JobRequest>? change = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(jobs);
-        return jobs.EnqueueAsync<LambdaExpression>(transaction, call, change, cancellationToken);
-    }
+        Func<JobRequest, JobRequest>? change,
+        CancellationToken cancellationToken = default) =>
+        jobs.EnqueueAsync<LambdaExpression>(call, change, cancellationToken);
 
-    /// <summary>
-    /// Adds a method-call job to the current <see cref="System.Transactions.TransactionScope"/>; see
-    /// <see cref="IJobClient.EnqueueAsync{T}(DbConnection, T, Func{JobRequest, JobRequest}?, CancellationToken)"/>.
-    /// </summary>
-    /// <typeparam name="T">The service. Dependency injection creates it for each attempt.</typeparam>
-    /// <param name="jobs">The job client.</param>
-    /// <param name="connection">The connection, which is enlisted in the scope.</param>
-    /// <param name="call">The method call.</param>
-    /// <param name="change">
-    /// Modifies the job before it is stored. A delay is measured from this call, not from the commit.
-    /// </param>
-    /// <param name="cancellationToken">Cancels the call.</param>
-    /// <returns>The job's ID.</returns>
-    public static Task<string> EnqueueAsync<T>(
-        this IJobClient jobs,
-        DbConnection connection,
+    /// <summary>Sets a method-call job for a unique key; see <see cref="IJobWriter.SetAsync"/>.</summary>
+    public static Task<JobHandle> SetAsync<T>(
+        this IJobWriter jobs,
+        string key,
         Expression<Action<T>> call,
+        TimeSpan? after = null,
+        DateTimeOffset? at = null,
         Func<JobRequest, JobRequest>? change = null,
-        CancellationToken cancellationToken = default)
-    {
-        ArgumentNullException.ThrowIfNull(jobs);
-        return jobs.EnqueueAsync<LambdaExpression>(connection, call, change, cancellationToken);
-    }
-#pragma warning restore RS0026
+        CancellationToken cancellationToken = default) =>
+        jobs.SetAsync<LambdaExpression>(key, call, after, at, change, cancellationToken);
+
+    /// <summary>Puts a schedule for a method-call job; see <see cref="IJobWriter.PutScheduleAsync"/>.</summary>
+    public static Task PutScheduleAsync<T>(
+        this IJobWriter jobs,
+        string name,
+        ScheduleTimes times,
+        Expression<Action<T>> call,
+        Func<ScheduleRequest, ScheduleRequest>? change = null,
+        CancellationToken cancellationToken = default) =>
+        jobs.PutScheduleAsync<LambdaExpression>(name, times, call, change, cancellationToken);
+
+    /// <summary>Records a method-call job; see <see cref="JobRecorder.Enqueue"/>.</summary>
+    public static JobHandle Enqueue<T>(
+        this JobRecorder jobs, Expression<Action<T>> call, Func<JobRequest, JobRequest>? change = null) =>
+        jobs.Enqueue<LambdaExpression>(call, change);
+
+    /// <summary>Records a method-call job for a unique key; see <see cref="JobRecorder.Set"/>.</summary>
+    public static JobHandle Set<T>(
+        this JobRecorder jobs,
+        string key,
+        Expression<Action<T>> call,
+        TimeSpan? after = null,
+        DateTimeOffset? at = null,
+        Func<JobRequest, JobRequest>? change = null) =>
+        jobs.Set<LambdaExpression>(key, call, after, at, change);
+
+    /// <summary>Records a schedule for a method-call job; see <see cref="JobRecorder.PutSchedule"/>.</summary>
+    public static void PutSchedule<T>(
+        this JobRecorder jobs,
+        string name,
+        ScheduleTimes times,
+        Expression<Action<T>> call,
+        Func<ScheduleRequest, ScheduleRequest>? change = null) =>
+        jobs.PutSchedule<LambdaExpression>(name, times, call, change);
 
     /// <summary>Creates a method-call job for use in a schedule; see <see cref="IJobClient.JobFor"/>.</summary>
     /// <typeparam name="T">The service. Dependency injection creates it for each attempt.</typeparam>

@@ -1,5 +1,8 @@
 using System.Data;
 using System.Data.Common;
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using System.Text;
 using System.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 using Sched.Sdk;
@@ -7,8 +10,8 @@ using Sched.Sdk;
 namespace Sched.Hosting;
 
 /// <summary>
-/// The transactional outbox. It stores jobs in the application's database as part of the caller's transaction, and that
-/// database's <see cref="OutboxRelay"/> submits them after the commit.
+/// The transactional outbox. It stores operations in the application's database as part of the caller's transaction,
+/// and that database's <see cref="OutboxRelay"/> sends them after the commit.
 /// </summary>
 internal sealed class Outbox(
     SchedClient client, SchedOptions settings, IServiceScopeFactory scopes, TimeProvider time) : IDisposable
@@ -17,10 +20,41 @@ internal sealed class Outbox(
         [.. (settings.Outbox?.GetInvocationList() ?? []).Select(
             connect => new OutboxDatabase((Func<IServiceProvider, DbConnection>)connect, scopes, NamespaceOf(client)))];
 
-    /// <summary>Adds a job to a database transaction.</summary>
-    public Task<string> AddAsync(DbTransaction transaction, JobRequest request, CancellationToken cancellationToken)
+    public OutboxOperation NewSubmit(JobRequest request)
     {
-        ArgumentNullException.ThrowIfNull(transaction);
+        if (request.Unique is { Version: not 0 })
+        {
+            throw new ArgumentException(
+                "The outbox assigns the versions of unique keys. Remove UniqueKey.Version.", nameof(request));
+        }
+
+        var job = WaitInsteadOfConflict(CountFromNow(request)) with { Id = request.Id ?? NewId() };
+        var key = job.Unique is { OnConflict: UniqueConflict.Latest } unique ? HashOf("job", unique.Key) : null;
+        return new OutboxOperation(job.Id!, client.PrepareSubmit(job), key)
+        {
+            HasGeneratedId = request.Id is null,
+            UniqueKey = job.Unique?.Key,
+        };
+    }
+
+    public OutboxOperation NewCancel(string key) =>
+        new($"cancel {key} {NewId()}", SchedClient.PrepareCancelByKey(key), HashOf("job", key));
+
+    public OutboxOperation NewPut(ScheduleRequest schedule) => new(
+        $"put-schedule {schedule.Name} {NewId()}",
+        SchedClient.PreparePutSchedule(schedule),
+        HashOf("schedule", schedule.Name));
+
+    public OutboxOperation NewDelete(string name) =>
+        new($"delete-schedule {name} {NewId()}", SchedClient.PrepareDeleteSchedule(name), HashOf("schedule", name));
+
+    /// <summary>Adds operations to a database transaction.</summary>
+    public Task WriteAsync(
+        DbTransaction transaction,
+        IReadOnlyList<OutboxOperation> operations,
+        bool isAsync,
+        CancellationToken cancellationToken)
+    {
         if (Transaction.Current is not null)
         {
             throw new InvalidOperationException(
@@ -31,22 +65,38 @@ internal sealed class Outbox(
 
         var connection = transaction.Connection ?? throw new InvalidOperationException(
             "The transaction has ended. Enqueue the job before the commit.");
-        return InsertAsync(connection, transaction, request, cancellationToken);
+        return InsertAsync(
+            connection, transaction, () => transaction.Connection is null, operations, isAsync, cancellationToken);
     }
 
-    /// <summary>Adds a job to the ambient transaction.</summary>
-    public async Task<string> AddAsync(DbConnection connection, JobRequest request, CancellationToken cancellationToken)
+    /// <summary>Adds operations to the ambient transaction.</summary>
+    [SuppressMessage("Performance", "CA1849", Justification = "A synchronous SaveChanges needs blocking calls.")]
+    public async Task WriteAsync(
+        DbConnection connection,
+        IReadOnlyList<OutboxOperation> operations,
+        bool isAsync,
+        CancellationToken cancellationToken)
     {
-        ArgumentNullException.ThrowIfNull(connection);
         var ambient = Transaction.Current ?? throw new InvalidOperationException(
             "A connection was passed, but there is no TransactionScope. Pass the connection's DbTransaction instead. "
             + "If there is a scope, create it with TransactionScopeAsyncFlowOption.Enabled.");
+        var ended = new TaskCompletionSource();
+        ambient.TransactionCompleted += (_, _) => ended.TrySetResult();
         var wasClosed = connection.State == ConnectionState.Closed;
         try
         {
-            await (wasClosed ? connection.OpenAsync(cancellationToken) : Task.CompletedTask);
+            if (wasClosed && isAsync)
+            {
+                await connection.OpenAsync(cancellationToken);
+            }
+            else if (wasClosed)
+            {
+                connection.Open();
+            }
+
             Enlist(connection, ambient);
-            return await InsertAsync(connection, transaction: null, request, cancellationToken);
+            await InsertAsync(
+                connection, transaction: null, () => ended.Task.IsCompleted, operations, isAsync, cancellationToken);
         }
         catch (DbException error) when (ambient.TransactionInformation.Status == TransactionStatus.Aborted)
         {
@@ -54,7 +104,10 @@ internal sealed class Outbox(
         }
         finally
         {
-            await (wasClosed ? connection.CloseAsync() : Task.CompletedTask);
+            if (wasClosed)
+            {
+                connection.Close();
+            }
         }
     }
 
@@ -102,37 +155,55 @@ internal sealed class Outbox(
         }
     }
 
-    /// <summary>Inserts the job's row, and creates the table if it is missing.</summary>
-    private async Task<string> InsertAsync(
-        DbConnection connection, DbTransaction? transaction, JobRequest request, CancellationToken cancellationToken)
+    // Runs a call that uses the relay's connection, which is needed only on first use. A blocking caller runs it on
+    // the thread pool, because it must not wait for its own synchronization context.
+    private static Task<T> RunAsync<T>(Func<Task<T>> call, bool isAsync) =>
+        isAsync ? call() : Task.FromResult(Task.Run(call).GetAwaiter().GetResult());
+
+    private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
+
+    // Keys are stored as hashes, because the default collations of MySQL and SQL Server ignore case and trailing
+    // spaces, and would merge different keys.
+    private string HashOf(string kind, string key) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{NamespaceOf(client)}\0{kind}\0{key}")));
+
+    /// <summary>Inserts the operations' rows, and creates the tables if they are missing.</summary>
+    private async Task InsertAsync(
+        DbConnection connection,
+        DbTransaction? transaction,
+        Func<bool> hasEnded,
+        IReadOnlyList<OutboxOperation> operations,
+        bool isAsync,
+        CancellationToken cancellationToken)
     {
-        var job = await client.PrepareAsync(WaitInsteadOfConflict(CountFromNow(request)));
-        var table = new OutboxTable(connection, transaction, NamespaceOf(client));
+        var table = new OutboxTable(connection, transaction, NamespaceOf(client), isAsync);
 
         // Check for the table on every insert: a rollback may have removed it, or the connection may have switched
         // schemas. The result cannot be cached per transaction object, because Npgsql reuses those objects.
         var (place, exists) = await table.FindAsync(cancellationToken);
-        var database = await FindAsync(connection, place, cancellationToken);
+        var database = Databases.FirstOrDefault(each => each.Knows(place))
+            ?? await RunAsync(() => FindAsync(connection, place, cancellationToken), isAsync);
         if (!exists)
         {
             await (OutboxSql.For(connection).CreatesInTransaction
                 ? table.CreateAsync(cancellationToken)
-                : database.CreateAsync(cancellationToken));
+                : RunAsync(() => database.CreateAsync(cancellationToken), isAsync));
         }
 
-        await table.AddAsync(job.Id, job.Bytes.ToArray(), cancellationToken);
+        // All transactions lock keys in the same order, which prevents deadlocks. The sort is stable, so the operations
+        // of one key, and those without a key, stay in order.
+        foreach (var operation in operations.OrderBy(static each => each.KeyHash, StringComparer.Ordinal))
+        {
+            var (transactionId, version) = await table.AddAsync(operation, cancellationToken);
+            operation.Receipt = new OutboxReceipt(database, transactionId, hasEnded, version);
+        }
+
         database.Signal();
-        return job.Id;
     }
 
     private async Task<OutboxDatabase> FindAsync(
         DbConnection connection, OutboxLocation place, CancellationToken cancellationToken)
     {
-        if (Databases.FirstOrDefault(each => each.Knows(place)) is { } known)
-        {
-            return known;
-        }
-
         foreach (var database in Databases)
         {
             if (await database.LeadsToAsync(place, cancellationToken))

@@ -15,6 +15,8 @@ internal sealed class OutboxDatabase(
     private readonly ConcurrentDictionary<string, OutboxLocation> _places = new(StringComparer.Ordinal);
     private int _isSignalled;
 
+    public string Namespace => space;
+
     /// <summary>Why the relay's last pass failed to submit all jobs; null if it succeeded.</summary>
     public string? RelayError { get; set; }
 
@@ -31,7 +33,7 @@ internal sealed class OutboxDatabase(
     /// <summary>
     /// Creates the table on a separate connection, for databases that cannot create it inside the job's transaction.
     /// </summary>
-    public Task CreateAsync(CancellationToken cancellationToken) => ConnectAsync(
+    public Task<bool> CreateAsync(CancellationToken cancellationToken) => ConnectAsync(
         static async (table, end) =>
         {
             await table.CreateAsync(end);
@@ -47,6 +49,15 @@ internal sealed class OutboxDatabase(
     public Task<T?> UseAsync<T>(Func<OutboxTable, Task<T>> work, CancellationToken cancellationToken) => ConnectAsync(
         async (table, end) => await ExistsAsync(table, end) ? await work(table) : default,
         isLocking: true,
+        cancellationToken);
+
+    public Task<bool> IsInProgressAsync(long transactionId, CancellationToken cancellationToken) => ConnectAsync(
+        (table, end) => table.IsInProgressAsync(transactionId, end), isLocking: false, cancellationToken);
+
+    /// <summary>Deletes some key versions that are no longer needed, and returns their count.</summary>
+    public Task<int> RemoveOldVersionsAsync(CancellationToken cancellationToken) => ConnectAsync(
+        async (table, end) => await ExistsAsync(table, end) ? await table.RemoveOldVersionsAsync(end) : 0,
+        isLocking: false,
         cancellationToken);
 
     /// <summary>Notifies the relay that a job was added.</summary>

@@ -5,8 +5,8 @@ using Sched.Sdk;
 namespace Sched.Hosting;
 
 /// <summary>
-/// Submits the jobs in one database's outbox and then deletes them. If the application exits in between, they are
-/// submitted again, and the cluster deduplicates them by ID.
+/// Sends the operations in one database's outbox and then deletes them. If the application exits in between, they are
+/// sent again, and the cluster ignores them by their job ID or version.
 /// </summary>
 internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient client, ILogger log)
 {
@@ -16,6 +16,9 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
     // The maximum polling interval. Only jobs left behind by an exited process wait this long.
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
+
+    // Versions are kept for a day, so an hourly cleanup adds little to the table's size.
+    private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
 
     private bool _hasBegun;
 
@@ -71,6 +74,32 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         }
     }
 
+    /// <summary>Deletes old key versions periodically, until the application stops.</summary>
+    public async Task CleanUpAsync(CancellationToken cancellationToken)
+    {
+        // The first cleanup is early, so that it also runs in an application that restarts often.
+        await WaitAsync(PauseMax, cancellationToken);
+        while (!cancellationToken.IsCancellationRequested)
+        {
+            try
+            {
+                while (await database.RemoveOldVersionsAsync(cancellationToken) == OutboxSql.RowsPerReadMax)
+                {
+                }
+            }
+            catch (Exception error) when (!cancellationToken.IsCancellationRequested)
+            {
+                Log.CleanupFailed(log, error.Message);
+            }
+            catch (Exception)
+            {
+                // The application is stopping, and drivers differ in what they throw then.
+            }
+
+            await WaitAsync(CleanupInterval, cancellationToken);
+        }
+    }
+
     private async Task BeginAsync(OutboxTable table, CancellationToken cancellationToken)
     {
         // Retry rejected jobs at startup, because the cause has often been fixed by then.
@@ -91,22 +120,19 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         OutboxTable table, List<OutboxRow> rows, CancellationToken cancellationToken)
     {
         SchedException? delay = null;
-        var done = new List<OutboxRow>();
-        foreach (var (row, result) in rows.Zip(await SendAsync(rows, cancellationToken)))
+        var done = rows.FindAll(static row => row.IsSuperseded);
+        var current = rows.FindAll(static row => !row.IsSuperseded);
+        foreach (var (row, first) in current.Zip(await SendAsync(current, cancellationToken)))
         {
             // One job can cause a whole request to be rejected, so retry each job alone.
-            var error = rows.Count > 1 && IsFinal(result.Error)
-                ? (await SendAsync([row], cancellationToken))[0].Error
-                : result.Error;
+            var error = current.Count > 1 && IsFinal(first) ? (await SendAsync([row], cancellationToken))[0] : first;
             if (IsFinal(error))
             {
                 Log.Rejected(log, row.Id, error.Message);
                 await table.RejectAsync(row, $"{error.Reason}: {error.Message}", cancellationToken);
             }
-            else if (error is null or { Reason: ErrorReasons.UniqueConflict })
+            else if (error is null)
             {
-                // Treat a unique-key conflict as done: the job set OnConflict = Reject, so the duplicate is meant to be
-                // dropped.
                 done.Add(row);
             }
             else
@@ -123,15 +149,15 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         return delay;
     }
 
-    private Task<IReadOnlyList<SubmitResult>> SendAsync(List<OutboxRow> rows, CancellationToken cancellationToken) =>
-        client.InNamespace(rows[0].Namespace)
-            .SubmitPreparedAsync([.. rows.Select(static row => (ReadOnlyMemory<byte>)row.Job)], cancellationToken);
+    private Task<IReadOnlyList<SchedException?>> SendAsync(List<OutboxRow> rows, CancellationToken cancellationToken) =>
+        client.InNamespace(database.Namespace)
+            .ApplyPreparedAsync(rows.ConvertAll(static row => row.Operation), cancellationToken);
 
     /// <summary>Whether the error is permanent and specific to this job.</summary>
     private static bool IsFinal([NotNullWhen(true)] SchedException? error) => error?.Reason switch
     {
         // An error without a reason did not come from a node, so it is not a permanent rejection.
-        null or "" or ErrorReasons.UniqueConflict or ErrorReasons.NoClockQuorum or ErrorReasons.NotLeader => false,
+        null or "" or ErrorReasons.NoClockQuorum or ErrorReasons.NotLeader => false,
         ErrorReasons.MessageTooLarge => true,
         ErrorReasons.QuotaExceeded or ErrorReasons.LimitReached =>
             error.Metadata.GetValueOrDefault("limit") is "queues" or "policies",
@@ -188,5 +214,9 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             "The table sched_outbox has jobs from other namespaces, such as '{Namespace}' ({Count} in total). Only an "
             + "application with that Sched:Namespace submits them.")]
         public static partial void Foreign(ILogger logger, long count, string @namespace);
+
+        [LoggerMessage(5, LogLevel.Warning,
+            "Old rows of the table sched_outbox_versions could not be deleted. The next attempt is in an hour: {Why}")]
+        public static partial void CleanupFailed(ILogger logger, string why);
     }
 }

@@ -28,7 +28,8 @@ internal sealed class OutboxRelays(Outbox outbox, SchedClient client, DevNode de
         if (_relays.Length > 0)
         {
             await devNode.Found.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.WhenAll(_relays.Select(relay => relay.RunAsync(stoppingToken)));
+            await Task.WhenAll(
+                _relays.SelectMany(each => new[] { each.RunAsync(stoppingToken), each.CleanUpAsync(stoppingToken) }));
         }
     }
 }

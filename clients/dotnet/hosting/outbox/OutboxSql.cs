@@ -3,20 +3,19 @@ using System.Data.Common;
 namespace Sched.Hosting;
 
 /// <summary>
-/// The SQL for the table <c>sched_outbox</c>, with one instance per dialect. The constants are shared by all dialects.
+/// The SQL for the outbox's tables, with one instance per dialect. The constants are shared by all dialects.
+/// <para>
+/// A key's version is the database's time in microseconds, or the previous version plus one if that is higher. So it
+/// keeps rising after the key's row was cleaned up, or the database was restored from a backup.
+/// </para>
 /// </summary>
 internal sealed record OutboxSql
 {
     public const int RowsPerReadMax = 256;
 
-    public const string Add = "INSERT INTO sched_outbox (namespace, id, job) VALUES (@namespace, @id, @job)";
-
     public const string Reject = "UPDATE sched_outbox SET rejected = @why WHERE position = @position AND id = @id";
 
-    // Marks rejected jobs as pending again, except those rejected for reusing a job ID. Retrying those would succeed
-    // once the original job's retention expires, and would run the job a second time.
-    public const string RetryRejected =
-        "UPDATE sched_outbox SET rejected = NULL WHERE namespace = @namespace AND rejected NOT LIKE 'JOB_ID_REUSED%'";
+    public const string Retry = "UPDATE sched_outbox SET rejected = NULL WHERE position = @position";
 
     public const string CountRejected = """
         SELECT COUNT(*), COALESCE(MIN(rejected), '') FROM sched_outbox
@@ -26,12 +25,92 @@ internal sealed record OutboxSql
     public const string CountForeign =
         "SELECT COUNT(*), COALESCE(MIN(namespace), '') FROM sched_outbox WHERE namespace <> @namespace";
 
-    private const string Waiting = "WHERE namespace = @namespace AND rejected IS NULL ORDER BY position";
+    public const string Inspect = $"""
+        SELECT COUNT(*) - COUNT(rejected), MIN(rejected), COALESCE({KeyVersion}, 0)
+        FROM sched_outbox WHERE namespace = @namespace AND id = @id
+        """;
 
-    /// <summary>Creates the table. Users can also run it manually; see docs/develop/outbox.md.</summary>
-    public required string Table { get; init; }
+    public const string RemoveVersion =
+        "DELETE FROM sched_outbox_versions WHERE key_hash = @key AND version = @version";
 
-    /// <summary>SQL that runs before <see cref="Table"/>. Default: empty.</summary>
+    /// <summary>Only for PostgreSQL, the one dialect with a <see cref="TransactionId"/>.</summary>
+    public const string IsInProgress = "SELECT txid_status(@transaction) = 'in progress'";
+
+    // A version is kept for a day, so the order survives a database clock that jumps back by less than that.
+    private const long VersionRetentionMicroseconds = 24L * 60 * 60 * 1_000_000;
+
+    private const string KeyVersion = "(SELECT version FROM sched_outbox_versions WHERE key_hash = @key)";
+
+    // The relay deletes a superseded row instead of sending it, even a rejected one. The cluster may have forgotten
+    // the later version by now, and would revive a cancelled job.
+    private const string IsSuperseded = """
+        EXISTS (SELECT 1 FROM sched_outbox_versions latest
+            WHERE latest.key_hash = sched_outbox.key_hash AND latest.version > sched_outbox.version)
+        """;
+
+    private const string Columns = $"position, id, operation, version, CASE WHEN {IsSuperseded} THEN 1 ELSE 0 END";
+
+    private const string Waiting =
+        $"WHERE namespace = @namespace AND (rejected IS NULL OR {IsSuperseded}) ORDER BY position";
+
+    // Leaves out jobs that were rejected for reusing a job ID. Retrying those would succeed once the original job's
+    // retention expires, and would run the job a second time.
+    private const string Retryable = "WHERE namespace = @namespace AND rejected NOT LIKE 'JOB_ID_REUSED%'";
+
+    /// <summary>Creates the tables. Users can also run it manually; see docs/develop/outbox.md.</summary>
+    public required string Tables { get; init; }
+
+    /// <summary>An expression for the database's time, in microseconds since 1970.</summary>
+    public required string Now { get; init; }
+
+    /// <summary>
+    /// Locks the row of <c>@key</c> until the transaction ends, and raises its version. <c>{now}</c> stands for
+    /// <see cref="Now"/>.
+    /// </summary>
+    public required string RaiseVersion { get; init; }
+
+    /// <summary>
+    /// Deletes the undelivered rows of <c>@key</c>. It skips rows that a relay has locked, because the relay may be
+    /// waiting for an unreachable cluster. The relay deletes what is left.
+    /// </summary>
+    public required string RemoveOlder { get; init; }
+
+    /// <summary>An expression for the current transaction's ID. Default: 0, for a dialect that has none.</summary>
+    public string TransactionId { get; init; } = "0";
+
+    /// <summary>Inserts an unordered operation, and returns the transaction's ID and the version 0.</summary>
+    public string Add => $"""
+        INSERT INTO sched_outbox (namespace, id, operation, version) VALUES (@namespace, @id, @operation, 0);
+        SELECT {TransactionId}, 0
+        """;
+
+    /// <summary>Inserts the next operation of a key, and returns the transaction's ID and the version.</summary>
+    public string AddOrdered => $"""
+        {RaiseVersion.Replace("{now}", Now, StringComparison.Ordinal)}
+        {RemoveOlder}
+        INSERT INTO sched_outbox (namespace, id, operation, key_hash, version)
+        VALUES (@namespace, @id, @operation, @key, {KeyVersion});
+        SELECT {TransactionId}, {KeyVersion}
+        """;
+
+    /// <summary>
+    /// Reads the positions of the rejected rows to retry. Like <see cref="Read"/>, it never waits for a row lock while
+    /// it holds another.
+    /// </summary>
+    public string ReadRejected { get; init; } = $"SELECT position FROM sched_outbox {Retryable}";
+
+    /// <summary>The text before and after a query's columns and clauses that limits its rows.</summary>
+    public (string Before, string After) Limit { get; init; } = ("", $"LIMIT {RowsPerReadMax}");
+
+    /// <summary>Reads old versions. A key keeps its version as long as it has a row in the outbox.</summary>
+    public string ReadOldVersions => $"""
+        SELECT {Limit.Before} key_hash, version FROM sched_outbox_versions
+        WHERE version < {Now} - {VersionRetentionMicroseconds}
+        AND NOT EXISTS (SELECT 1 FROM sched_outbox WHERE sched_outbox.key_hash = sched_outbox_versions.key_hash)
+        {Limit.After}
+        """;
+
+    /// <summary>SQL that runs before <see cref="Tables"/>. Default: empty.</summary>
     public string BeforeTable { get; init; } = "";
 
     /// <summary>
@@ -55,7 +134,7 @@ internal sealed record OutboxSql
     /// <summary>Queries <see cref="Place"/> and <see cref="Exists"/> in one round trip.</summary>
     public string Find => $"SELECT ({Place}), ({Exists})";
 
-    /// <summary>Reads the oldest rows of a namespace that were not rejected.</summary>
+    /// <summary>Reads the oldest rows of a namespace that are waiting or superseded.</summary>
     public required string Read { get; init; }
 
     /// <summary>
@@ -68,14 +147,35 @@ internal sealed record OutboxSql
     // conflict. The idle timeout releases the row locks if a relay's machine dies before it commits.
     public static OutboxSql PostgreSql { get; } = new()
     {
-        Table = """
+        Tables = """
+            CREATE TABLE IF NOT EXISTS sched_outbox_versions (key_hash TEXT PRIMARY KEY, version BIGINT NOT NULL);
             CREATE TABLE IF NOT EXISTS sched_outbox (
                 position BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
                 namespace TEXT NOT NULL,
                 id TEXT NOT NULL,
-                job BYTEA NOT NULL,
-                rejected TEXT);
+                operation BYTEA NOT NULL,
+                key_hash TEXT,
+                version BIGINT NOT NULL,
+                rejected TEXT,
+                UNIQUE (key_hash, position));
             """,
+        Now = "(EXTRACT(EPOCH FROM clock_timestamp()) * 1000000)::bigint",
+        RaiseVersion = """
+            INSERT INTO sched_outbox_versions (key_hash, version) VALUES (@key, {now}) ON CONFLICT (key_hash)
+            DO UPDATE SET version = GREATEST(sched_outbox_versions.version + 1, EXCLUDED.version);
+            """,
+
+        // At a higher isolation level, a row that the relay has just deleted would cause a serialization failure.
+        RemoveOlder = """
+            DELETE FROM sched_outbox WHERE position IN (
+                SELECT position FROM sched_outbox
+                WHERE key_hash = @key AND current_setting('transaction_isolation') = 'read committed'
+                FOR UPDATE SKIP LOCKED);
+            """,
+
+        // Npgsql reuses its transaction objects, so only the server can tell whether a transaction has ended.
+        TransactionId = "txid_current()",
+        ReadRejected = $"SELECT position FROM sched_outbox {Retryable} FOR UPDATE SKIP LOCKED",
         BeforeTable = "SELECT pg_advisory_xact_lock(hashtext('sched_outbox'));",
         Exists = "SELECT COUNT(to_regclass('sched_outbox'))",
         Place = """
@@ -85,7 +185,7 @@ internal sealed record OutboxSql
             """,
         Read = $"""
             SET LOCAL idle_in_transaction_session_timeout = '30s';
-            SELECT position, namespace, id, job FROM sched_outbox
+            SELECT {Columns} FROM sched_outbox
             {Waiting} LIMIT {RowsPerReadMax} FOR UPDATE SKIP LOCKED
             """,
         LocksRows = true,
@@ -95,20 +195,35 @@ internal sealed record OutboxSql
     // dead client within about 30 s.
     public static OutboxSql SqlServer { get; } = new()
     {
-        Table = """
+        Tables = """
+            IF OBJECT_ID('sched_outbox_versions') IS NULL CREATE TABLE sched_outbox_versions (
+                key_hash NCHAR(64) PRIMARY KEY, version BIGINT NOT NULL);
             IF OBJECT_ID('sched_outbox') IS NULL CREATE TABLE sched_outbox (
                 position BIGINT IDENTITY PRIMARY KEY,
                 namespace NVARCHAR(MAX) NOT NULL,
                 id NVARCHAR(MAX) NOT NULL,
-                job VARBINARY(MAX) NOT NULL,
+                operation VARBINARY(MAX) NOT NULL,
+                key_hash NCHAR(64) INDEX sched_outbox_key,
+                version BIGINT NOT NULL,
                 rejected NVARCHAR(MAX));
             """,
+        Now = "DATEDIFF_BIG(MICROSECOND, CAST('1970-01-01' AS DATETIME2), SYSUTCDATETIME())",
+        RaiseVersion = """
+            MERGE sched_outbox_versions WITH (HOLDLOCK) AS stored
+            USING (SELECT @key AS key_hash, {now} AS version) AS clock ON stored.key_hash = clock.key_hash
+            WHEN MATCHED THEN
+                UPDATE SET version = IIF(stored.version < clock.version, clock.version, stored.version + 1)
+            WHEN NOT MATCHED THEN INSERT (key_hash, version) VALUES (clock.key_hash, clock.version);
+            """,
+        RemoveOlder = "DELETE FROM sched_outbox WITH (READPAST, READCOMMITTEDLOCK) WHERE key_hash = @key;",
+        ReadRejected = $"SELECT position FROM sched_outbox WITH (UPDLOCK, ROWLOCK, READPAST) {Retryable}",
+        Limit = ($"TOP ({RowsPerReadMax})", ""),
         BeforeTable = "EXEC sp_getapplock @Resource = 'sched_outbox', @LockMode = 'Exclusive';",
         RequireTransaction = "IF @@TRANCOUNT = 0 THROW 50000, 'The transaction has ended.', 1;",
         Exists = "SELECT COUNT(OBJECT_ID('sched_outbox'))",
         Place = "SELECT DB_NAME() + '.' + COALESCE(OBJECT_SCHEMA_NAME(OBJECT_ID('sched_outbox')), SCHEMA_NAME())",
         Read = $"""
-            SELECT TOP ({RowsPerReadMax}) position, namespace, id, job
+            SELECT TOP ({RowsPerReadMax}) {Columns}
             FROM sched_outbox WITH (UPDLOCK, ROWLOCK, READPAST) {Waiting}
             """,
         LocksRows = true,
@@ -118,14 +233,26 @@ internal sealed record OutboxSql
     // sets the isolation level, because a pooled connection may have been left in READ UNCOMMITTED.
     public static OutboxSql MySql { get; } = new()
     {
-        Table = """
+        Tables = """
+            CREATE TABLE IF NOT EXISTS sched_outbox_versions (
+                key_hash CHAR(64) PRIMARY KEY, version BIGINT NOT NULL) ENGINE InnoDB CHARACTER SET utf8mb4;
             CREATE TABLE IF NOT EXISTS sched_outbox (
                 position BIGINT AUTO_INCREMENT PRIMARY KEY,
                 namespace TEXT NOT NULL,
                 id TEXT NOT NULL,
-                job MEDIUMBLOB NOT NULL,
+                operation MEDIUMBLOB NOT NULL,
+                key_hash CHAR(64),
+                version BIGINT NOT NULL,
                 rejected TEXT) ENGINE InnoDB CHARACTER SET utf8mb4;
             """,
+        Now = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
+        RaiseVersion = """
+            INSERT INTO sched_outbox_versions (key_hash, version) VALUES (@key, {now})
+            ON DUPLICATE KEY UPDATE version = GREATEST(version + 1, {now});
+            """,
+
+        // The relay deletes all older rows. Here a DELETE would take gap locks, and deadlock with other keys' inserts.
+        RemoveOlder = "",
         CreatesInTransaction = false,
         Exists = """
             SELECT COUNT(*) FROM information_schema.tables
@@ -139,21 +266,31 @@ internal sealed record OutboxSql
     // relay could delete the new row without submitting it.
     public static OutboxSql Sqlite { get; } = new()
     {
-        Table = """
+        Tables = """
+            CREATE TABLE IF NOT EXISTS sched_outbox_versions (key_hash TEXT PRIMARY KEY, version INTEGER NOT NULL);
             CREATE TABLE IF NOT EXISTS sched_outbox (
                 position INTEGER PRIMARY KEY AUTOINCREMENT,
                 namespace TEXT NOT NULL,
                 id TEXT NOT NULL,
-                job BLOB NOT NULL,
-                rejected TEXT);
+                operation BLOB NOT NULL,
+                key_hash TEXT,
+                version INTEGER NOT NULL,
+                rejected TEXT,
+                UNIQUE (key_hash, position));
             """,
+        Now = "CAST((julianday('now') - 2440587.5) * 86400000000 AS INTEGER)",
+        RaiseVersion = """
+            INSERT INTO sched_outbox_versions (key_hash, version) VALUES (@key, {now}) ON CONFLICT (key_hash)
+            DO UPDATE SET version = MAX(version + 1, excluded.version);
+            """,
+        RemoveOlder = "DELETE FROM sched_outbox WHERE key_hash = @key;",
         Exists = "SELECT COUNT(*) FROM sqlite_master WHERE name = 'sched_outbox'",
         Place = "SELECT file FROM pragma_database_list WHERE name = 'main'",
         Read = ReadWithoutLocks,
     };
 
     private static string ReadWithoutLocks =>
-        $"SELECT position, namespace, id, job FROM sched_outbox {Waiting} LIMIT {RowsPerReadMax}";
+        $"SELECT {Columns} FROM sched_outbox {Waiting} LIMIT {RowsPerReadMax}";
 
     /// <summary>
     /// Returns a statement that deletes rows by position and job ID. Each job ID is a parameter named after its row's

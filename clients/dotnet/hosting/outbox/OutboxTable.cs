@@ -1,18 +1,19 @@
 using System.Data.Common;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using Sched.Sdk;
 
 namespace Sched.Hosting;
 
-/// <summary>A row of the outbox table, which holds one job.</summary>
+/// <summary>A row of the outbox table, which holds one operation.</summary>
 /// <param name="Position">
 /// The row number, which sets the submission order. A recreated table restarts at 1, so a row is identified by position
 /// and ID together.
 /// </param>
-/// <param name="Namespace">The namespace of the job.</param>
-/// <param name="Id">The ID of the job.</param>
-/// <param name="Job">The job, as serialized by <see cref="Sdk.SchedClient.PrepareAsync"/>.</param>
-internal sealed record OutboxRow(long Position, string Namespace, string Id, byte[] Job);
+/// <param name="Id">The ID of the operation.</param>
+/// <param name="Operation">The operation and its version.</param>
+/// <param name="IsSuperseded">Whether a later operation on the same key has committed.</param>
+internal sealed record OutboxRow(long Position, string Id, PreparedOperation Operation, bool IsSuperseded);
 
 /// <summary>The location of the outbox table, as resolved by a database connection.</summary>
 /// <param name="Server">The server name, as specified by the connection.</param>
@@ -20,10 +21,16 @@ internal sealed record OutboxRow(long Position, string Namespace, string Id, byt
 internal sealed record OutboxLocation(string Server, string Schema);
 
 /// <summary>
-/// The table <c>sched_outbox</c>: jobs that are committed but not yet submitted. An application handles only its own
-/// namespace's rows, because its API token may have no access to others.
+/// The table <c>sched_outbox</c>, with the operations that are committed but not yet sent, and the table
+/// <c>sched_outbox_versions</c>, with the last version of each key. An application handles only its own namespace's
+/// operations, because its API token may have no access to others.
 /// </summary>
-internal sealed class OutboxTable(DbConnection connection, DbTransaction? transaction, string space)
+/// <param name="connection">An open connection.</param>
+/// <param name="transaction">The connection's transaction; null if it has none, or is in a scope.</param>
+/// <param name="space">The application's namespace.</param>
+/// <param name="isAsync">If false, all database calls block, and the returned tasks have already completed.</param>
+internal sealed class OutboxTable(
+    DbConnection connection, DbTransaction? transaction, string space, bool isAsync = true)
 {
     private readonly OutboxSql _sql = OutboxSql.For(connection);
 
@@ -34,44 +41,38 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     /// </summary>
     public async Task<(OutboxLocation Place, bool Exists)> FindAsync(CancellationToken cancellationToken)
     {
-        await using var command = NewCommand(_sql.Find);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        await reader.ReadAsync(cancellationToken);
-        return (new OutboxLocation(OutboxSql.ServerOf(connection), $"{reader.GetValue(0)}"), CountIn(reader, 1) > 0);
+        var row = (await QueryAsync(_sql.Find, cancellationToken))[0];
+        return (new OutboxLocation(OutboxSql.ServerOf(connection), $"{row[0]}"), Number(row[1]) > 0);
     }
 
     public Task CreateAsync(CancellationToken cancellationToken) =>
-        RunAsync(_sql.BeforeTable + _sql.Table, cancellationToken);
+        QueryAsync(_sql.BeforeTable + _sql.Tables, cancellationToken);
 
-    public Task AddAsync(string id, byte[] job, CancellationToken cancellationToken) =>
-        RunAsync(
-            (transaction is null ? _sql.RequireTransaction : "") + OutboxSql.Add,
-            cancellationToken,
-            Namespace,
-            ("@id", id),
-            ("@job", job));
-
-    /// <summary>Reads the oldest rows that were not rejected, and locks them if the dialect uses row locks.</summary>
-    public async Task<List<OutboxRow>> ReadAsync(CancellationToken cancellationToken)
+    /// <summary>Inserts an operation. If it has a key, first locks the key's row and raises its version.</summary>
+    public async Task<(long TransactionId, long Version)> AddAsync(
+        OutboxOperation operation, CancellationToken cancellationToken)
     {
-        await using var command = NewCommand(_sql.Read, Namespace);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        var rows = new List<OutboxRow>();
-        while (await reader.ReadAsync(cancellationToken))
-        {
-            var job = await reader.GetFieldValueAsync<byte[]>(3, cancellationToken);
-            rows.Add(new OutboxRow(reader.GetInt64(0), reader.GetString(1), reader.GetString(2), job));
-        }
-
-        return rows;
+        var guard = transaction is null ? _sql.RequireTransaction : "";
+        (string, object)[] row = [Namespace, ("@id", operation.Id), ("@operation", operation.Prepared.Bytes.ToArray())];
+        var added = await (operation.KeyHash is { } key
+            ? QueryAsync(guard + _sql.AddOrdered, cancellationToken, [.. row, ("@key", key)])
+            : QueryAsync(guard + _sql.Add, cancellationToken, row));
+        return (Number(added[0][0]), Number(added[0][1]));
     }
 
-    public Task RemoveAsync(IReadOnlyList<OutboxRow> rows, CancellationToken cancellationToken) => RunAsync(
+    /// <summary>
+    /// Reads the oldest rows that are waiting or superseded, and locks them if the dialect uses row locks.
+    /// </summary>
+    public async Task<List<OutboxRow>> ReadAsync(CancellationToken cancellationToken) =>
+        (await QueryAsync(_sql.Read, cancellationToken, Namespace)).ConvertAll(static row => new OutboxRow(
+            Number(row[0]), (string)row[1], new PreparedOperation((byte[])row[2], Number(row[3])), Number(row[4]) > 0));
+
+    public Task RemoveAsync(IReadOnlyList<OutboxRow> rows, CancellationToken cancellationToken) => QueryAsync(
         OutboxSql.Remove([.. rows.Select(static row => row.Position)]),
         cancellationToken,
         [.. rows.Select(static row => ($"@id{row.Position}", (object)row.Id))]);
 
-    public Task RejectAsync(OutboxRow row, string why, CancellationToken cancellationToken) => RunAsync(
+    public Task RejectAsync(OutboxRow row, string why, CancellationToken cancellationToken) => QueryAsync(
         OutboxSql.Reject,
         cancellationToken,
         ("@why", why),
@@ -79,8 +80,13 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
         ("@id", row.Id));
 
     /// <summary>Marks rejected rows as pending again.</summary>
-    public Task RetryAsync(CancellationToken cancellationToken) =>
-        RunAsync(OutboxSql.RetryRejected, cancellationToken, Namespace);
+    public async Task RetryAsync(CancellationToken cancellationToken)
+    {
+        foreach (var row in await QueryAsync(_sql.ReadRejected, cancellationToken, Namespace))
+        {
+            await QueryAsync(OutboxSql.Retry, cancellationToken, ("@position", row[0]));
+        }
+    }
 
     /// <summary>Returns the number of rejected rows, and one rejection reason as an example.</summary>
     public Task<(long Count, string Why)> CountRejectedAsync(CancellationToken cancellationToken) =>
@@ -90,23 +96,62 @@ internal sealed class OutboxTable(DbConnection connection, DbTransaction? transa
     public Task<(long Count, string Namespace)> CountForeignAsync(CancellationToken cancellationToken) =>
         CountAsync(OutboxSql.CountForeign, cancellationToken);
 
-    private async Task<(long, string)> CountAsync(string sql, CancellationToken cancellationToken)
+    /// <summary>Returns the state of an operation's row, and the current version of its key.</summary>
+    public async Task<(bool IsWaiting, string? Rejection, long KeyVersion)> InspectAsync(
+        OutboxOperation operation, CancellationToken cancellationToken)
     {
-        await using var command = NewCommand(sql, Namespace);
-        await using var reader = await command.ExecuteReaderAsync(cancellationToken);
-        await reader.ReadAsync(cancellationToken);
-        return (CountIn(reader, 0), reader.GetString(1));
+        var row = (await QueryAsync(
+            OutboxSql.Inspect, cancellationToken, Namespace, ("@id", operation.Id), ("@key", operation.KeyHash ?? "")))
+            [0];
+        return (Number(row[0]) > 0, row[1] as string, Number(row[2]));
     }
 
-    // COUNT returns a 32-bit integer in SQL Server, and a 64-bit integer in other databases.
-    private static long CountIn(DbDataReader reader, int column) =>
-        Convert.ToInt64(reader.GetValue(column), CultureInfo.InvariantCulture);
+    public async Task<bool> IsInProgressAsync(long transactionId, CancellationToken cancellationToken) =>
+        (await QueryAsync(OutboxSql.IsInProgress, cancellationToken, ("@transaction", transactionId)))[0][0] is true;
 
-    private async Task RunAsync(
+    /// <summary>
+    /// Deletes some versions that are no longer needed, and returns their count. Call it outside a transaction: it then
+    /// holds one row lock at a time, and cannot deadlock with the application.
+    /// </summary>
+    public async Task<int> RemoveOldVersionsAsync(CancellationToken cancellationToken)
+    {
+        var old = await QueryAsync(_sql.ReadOldVersions, cancellationToken);
+        foreach (var row in old)
+        {
+            await QueryAsync(OutboxSql.RemoveVersion, cancellationToken, ("@key", row[0]), ("@version", row[1]));
+        }
+
+        return old.Count;
+    }
+
+    // Databases differ in the integer types that they return.
+    private static long Number(object value) => Convert.ToInt64(value, CultureInfo.InvariantCulture);
+
+    private async Task<(long, string)> CountAsync(string sql, CancellationToken cancellationToken)
+    {
+        var row = (await QueryAsync(sql, cancellationToken, Namespace))[0];
+        return (Number(row[0]), (string)row[1]);
+    }
+
+    // Runs all statements, and returns the rows of all their results.
+    [SuppressMessage("Performance", "CA1849", Justification = "A synchronous SaveChanges needs blocking calls.")]
+    private async Task<List<object[]>> QueryAsync(
         string sql, CancellationToken cancellationToken, params (string Name, object Value)[] parameters)
     {
-        await using var command = NewCommand(sql, parameters);
-        await command.ExecuteNonQueryAsync(cancellationToken);
+        using var command = NewCommand(sql, parameters);
+        using var reader = isAsync ? await command.ExecuteReaderAsync(cancellationToken) : command.ExecuteReader();
+        var rows = new List<object[]>();
+        do
+        {
+            while (isAsync ? await reader.ReadAsync(cancellationToken) : reader.Read())
+            {
+                rows.Add(new object[reader.FieldCount]);
+                reader.GetValues(rows[^1]);
+            }
+        }
+        while (isAsync ? await reader.NextResultAsync(cancellationToken) : reader.NextResult());
+
+        return rows;
     }
 
     [SuppressMessage("Security", "CA2100", Justification = "The statements come from OutboxSql.")]

@@ -34,6 +34,14 @@ internal static class PayloadSerializer
         RespectRequiredConstructorParameters = true,
     };
 
+    /// <summary>Creates the options of an application that has added nothing to them.</summary>
+    public static JsonSerializerOptions NewCompleteOptions()
+    {
+        var json = NewOptions();
+        Complete(json);
+        return json;
+    }
+
     /// <summary>Finalizes the options. Call this after the application has added its types.</summary>
     public static void Complete(JsonSerializerOptions json)
     {
@@ -94,6 +102,29 @@ internal static class PayloadSerializer
         {
             throw new UnreadableMessageException(error);
         }
+    }
+
+    /// <exception cref="JobFailedException">
+    /// The result would lose data. A retry would repeat the work and fail again.
+    /// </exception>
+    public static byte[] WriteResult(object? result, JsonTypeInfo type)
+    {
+        try
+        {
+            return WriteValue(result, type);
+        }
+        catch (Exception error) when (IsSerializerError(error))
+        {
+            throw new JobFailedException(
+                $"The handler finished, but its {type.Type.Name} cannot be serialized as JSON: {error.Message}", error);
+        }
+    }
+
+    /// <exception cref="JsonException">The result is not a <typeparamref name="T"/>.</exception>
+    public static T ReadResult<T>(ReadOnlyMemory<byte> result, JsonSerializerOptions json)
+    {
+        using var document = JsonDocument.Parse(result);
+        return (T)ReadValue(document.RootElement, json.GetTypeInfo(typeof(T)))!;
     }
 
     /// <exception cref="JsonException">This build cannot deserialize the value without losing data.</exception>

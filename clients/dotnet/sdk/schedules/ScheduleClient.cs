@@ -468,7 +468,7 @@ public sealed class ScheduleClient
         });
     }
 
-    private static void Check(ScheduleRequest schedule)
+    internal static void Check(ScheduleRequest schedule)
     {
         ArgumentNullException.ThrowIfNull(schedule);
         if (schedule.Job is { Id: not null } or { Due: not null } or { Delay: not null } or { Unique: not null })

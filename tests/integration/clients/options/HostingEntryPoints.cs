@@ -2,10 +2,12 @@ using Google.Protobuf;
 using Microsoft.Data.Sqlite;
 using Sched.Hosting;
 using Sched.Sdk;
+using Xunit;
 using static Sched.Tests.Integration.Options.EntryPoint<Sched.Sdk.JobRequest>;
 using static Sched.Tests.Integration.Options.OptionFixture;
 using JobPlace = Sched.Tests.Integration.Options.EntryPoint<Sched.Sdk.JobRequest>;
 using JobRow = Sched.Tests.Integration.Options.OptionCase<Sched.Sdk.JobRequest>;
+using ScheduleRow = Sched.Tests.Integration.Options.OptionCase<Sched.Sdk.ScheduleRequest>;
 
 namespace Sched.Tests.Integration.Options;
 
@@ -15,9 +17,19 @@ internal static class HostingEntryPoints
     // The cases whose values are hard-coded in the attributes below.
     private static readonly string[] OfAttribute = ["queue", "retry.max_attempts", "retry.delays", "run_timeout"];
 
+    // The calls that exist both directly and in a transaction.
+    private static readonly (string Name, string[] Rejects, Func<IJobWriter, JobRow, Task<JobHandle>> Send)[] Writers =
+    [
+        ("message", [], (jobs, option) => jobs.EnqueueAsync(new Greeting(), option.Set, Stop)),
+        ("many", [], async (jobs, option) =>
+            (await jobs.EnqueueManyAsync([new Greeting()], (_, job) => option.Set!(job), Stop))[0]),
+        ("start", [], async (jobs, option) => await jobs.StartAsync(new Question(), null, option.Set, Stop)),
+        ("set", ["unique"], (jobs, option) =>
+            jobs.SetAsync(option.Path, new Greeting(), change: option.Set, cancellationToken: Stop)),
+    ];
+
     public static JobPlace[] Jobs { get; } =
     [
-        Enqueue("Hosting: message", InCode, (jobs, option) => jobs.EnqueueAsync(new Greeting(), option.Set, Stop)),
         Enqueue("Hosting: method call", InCode, (jobs, option) =>
             jobs.EnqueueAsync<IGreeter>(greeter => greeter.Greet(), option.Set, Stop)),
         Enqueue("Hosting: OnSubmit", InCode,
@@ -28,18 +40,24 @@ internal static class HostingEntryPoints
             jobs.EnqueueAsync<IGreeter>(greeter => greeter.GreetConfigured(), cancellationToken: Stop)),
         InApplication("Hosting: [Job] on a follow-up", option => option.IsIn(OfAttribute), async (context, jobs, _) =>
         {
-            var id = await jobs.EnqueueAsync(new Greeting(), job => job.Then(new Configured()), Stop);
-            return ((V1.JobSpec)await context.ReadJobAsync(id)).OnSuccess;
+            var first = await jobs.EnqueueAsync(new Greeting(), job => job.Then(new Configured()), Stop);
+            return ((V1.JobSpec)await context.ReadJobAsync(first.Id)).OnSuccess;
         }),
 
         // Skip the "id" and "batch" options, because the batch API sets both itself.
-        Enqueue(
-            "Hosting: batch member", option => InCode(option) && !option.IsIn("id", "batch"), async (jobs, option) =>
+        InApplication("Hosting: batch member", option => InCode(option) && !option.IsIn("id", "batch"),
+            async (context, jobs, option) =>
         {
             var batch = await jobs.OpenBatchAsync(JobOptionCases.Batch, cancellationToken: Stop);
             await batch.EnqueueAsync(new Hooked(option.Path), option.Path, Stop);
-            return $"{batch.Name}/{option.Path}";
+            return await context.ReadJobAsync($"{batch.Name}/{option.Path}");
         }),
+        InApplication("Hosting: batch member with options", InCode, async (context, jobs, option) =>
+        {
+            var batch = await jobs.OpenBatchAsync(JobOptionCases.Batch, cancellationToken: Stop);
+            await batch.EnqueueAsync(new Greeting(), option.Path, option.Set, Stop);
+            return await context.ReadJobAsync($"{batch.Name}/{option.Path}");
+        }) with { Rejects = ["id", "batch"] },
         InApplication("Hosting: batch follow-up", InCode, async (context, jobs, option) =>
         {
             await jobs.OpenBatchAsync(option.Path, onFinish: new Hooked(option.Path), cancellationToken: Stop);
@@ -48,9 +66,36 @@ internal static class HostingEntryPoints
         new("Hosting: configuration", option => option.IsIn("queue"), async (OptionFixture context, JobRow _) =>
         {
             var jobs = await context.StartAsync(settings: ("Queue", "mail"));
-            return await context.ReadJobAsync(await jobs.EnqueueAsync(new Greeting(), cancellationToken: Stop));
+            return await context.ReadJobAsync((await jobs.EnqueueAsync(new Greeting(), Stop)).Id);
         }),
-        new("Hosting: outbox", InCode, ThroughOutboxAsync) { Rejects = ["batch"] },
+        .. Writers.Select(call => Enqueue($"Hosting: {call.Name}", InCode, call.Send) with { Rejects = call.Rejects }),
+        .. Writers.Select(call => new JobPlace(
+            $"Hosting: outbox {call.Name}", InCode, (OptionFixture context, JobRow[] rows) =>
+            ThroughOutboxAsync(context, rows, async (jobs, option) => (await call.Send(jobs, option)).Id,
+                context.ReadJobAsync))
+        {
+            Rejects = [.. call.Rejects, "batch", "unique.version"],
+        }),
+    ];
+
+    public static EntryPoint<ScheduleRequest>[] PutSchedules { get; } =
+    [
+        new("Hosting: put schedule", option => option.Set is not null,
+            async (OptionFixture context, ScheduleRow[] rows) =>
+        {
+            var jobs = await context.StartAsync();
+            return await Task.WhenAll(rows.Select(option => UnlessRejectedAsync<IMessage>(
+                async () => await context.ReadScheduleAsync(await PutAsync(jobs, option)))));
+        })
+        {
+            Rejects = ScheduleEntryPoints.OfRun,
+        },
+        new("Hosting: outbox put schedule", option => option.Set is not null,
+            (OptionFixture context, ScheduleRow[] rows) =>
+            ThroughOutboxAsync(context, rows, PutAsync, async name => await context.ReadScheduleAsync(name)))
+        {
+            Rejects = ScheduleEntryPoints.OfRun,
+        },
     ];
 
     /// <summary>
@@ -68,9 +113,9 @@ internal static class HostingEntryPoints
         });
 
     private static JobPlace Enqueue(
-        string name, Func<JobRow, bool> offers, Func<IJobClient, JobRow, Task<string>> enqueue) =>
-        InApplication(
-            name, offers, async (context, jobs, option) => await context.ReadJobAsync(await enqueue(jobs, option)));
+        string name, Func<JobRow, bool> offers, Func<IJobClient, JobRow, Task<JobHandle>> enqueue) =>
+        InApplication(name, offers, async (context, jobs, option) =>
+            await context.ReadJobAsync((await enqueue(jobs, option)).Id));
 
     private static JobPlace InApplication(
         string name, Func<JobRow, bool> offers, Func<OptionFixture, IJobClient, JobRow, Task<IMessage>> run) =>
@@ -85,22 +130,34 @@ internal static class HostingEntryPoints
             return await Task.WhenAll(rows.Select(option => UnlessRejectedAsync(() => run(context, jobs, option))));
         });
 
-    private static async Task<IMessage?[]> ThroughOutboxAsync(OptionFixture context, JobRow[] rows)
+    private static async Task<string> PutAsync(IJobWriter jobs, ScheduleRow option)
+    {
+        await jobs.PutScheduleAsync(option.Path, option.ToPlain().Times, new Greeting(), option.Set, Stop);
+        return option.Path;
+    }
+
+    // A case counts as rejected if the call throws, or if the relay marks its row as rejected.
+    private static async Task<IMessage?[]> ThroughOutboxAsync<T>(
+        OptionFixture context, T[] rows, Func<IJobWriter, T, Task<string>> send, Func<string, Task<IMessage>> read)
     {
         var database = $"Data Source={context.File};Pooling=False";
         var jobs = await context.StartAsync(sched => sched.Outbox = _ => new SqliteConnection(database));
         await using var connection = new SqliteConnection(database);
         await connection.OpenAsync(Stop);
         await using var transaction = await connection.BeginTransactionAsync(Stop);
-        var ids = new List<string?>();
+        var names = new List<string?>();
         foreach (var option in rows)
         {
-            ids.Add(await UnlessRejectedAsync(() => jobs.EnqueueAsync(transaction, new Greeting(), option.Set, Stop)));
+            names.Add(await UnlessRejectedAsync(() => send(jobs.In(transaction), option)));
         }
 
         await transaction.CommitAsync(Stop);
-        return await Task.WhenAll(
-            ids.Select(async id => id is null ? null : await AwaitAsync(() => context.ReadJobAsync(id))));
+        await using var waiting = new SqliteCommand("SELECT 1 FROM sched_outbox WHERE rejected IS NULL", connection);
+        await Raft.Eventually.Holds(() => waiting.ExecuteScalar() is null, "the relay has sent all rows");
+        return await Task.WhenAll(names.Select(async name =>
+            name is null || await Record.ExceptionAsync(() => read(name)) is SchedException { Code: ErrorCode.NotFound }
+                ? null
+                : await read(name)));
     }
 
     internal interface IGreeter
@@ -112,6 +169,8 @@ internal static class HostingEntryPoints
     }
 
     internal sealed record Greeting;
+
+    internal sealed record Question : IReturns<int>;
 
     /// <summary>A message whose <c>OnSubmit</c> hook applies a test case's option to its job.</summary>
     internal sealed record Hooked(string Row);

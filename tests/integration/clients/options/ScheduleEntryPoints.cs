@@ -14,7 +14,7 @@ namespace Sched.Tests.Integration.Options;
 internal static class ScheduleEntryPoints
 {
     // Options that the cluster sets itself on each run.
-    private static readonly string[] OfRun = ["job.id", "job.due", "job.delay", "job.unique", "job.batch"];
+    public static readonly string[] OfRun = ["job.id", "job.due", "job.delay", "job.unique", "job.batch"];
 
     // Job options that 'schedule put' has no flag for, although 'job submit' does.
     private static readonly string[] OnlyInFiles =

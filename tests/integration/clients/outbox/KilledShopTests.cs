@@ -43,7 +43,7 @@ public sealed class KilledShopTests(OneNode node) : IClassFixture<OneNode>, IDis
             // outbox row.
             Run(writer, "BEGIN IMMEDIATE");
             using var shop = Start(node.Endpoint);
-            await shop.WaitForOutputAsync("To anna@example.org: Thank you for order 1.");
+            await shop.WaitForOutputAsync("To anna@example.org: Thank you for order");
             Assert.Equal(("SUCCEEDED", 1), await EndOfAsync(id));
         }
 

@@ -25,7 +25,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Outbox;
 
 /// <summary>Enqueues jobs in database transactions, with a real node.</summary>
-public abstract class OutboxTests(OneNode node) : IAsyncLifetime
+public abstract partial class OutboxTests(OneNode node) : IAsyncLifetime
 {
     // Tests run concurrently, so each uses its own queue.
     private readonly string _queue = $"shop-{Guid.NewGuid():N}";
@@ -178,7 +178,7 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
         await using var connection = Connect(Database);
         await connection.OpenAsync(Cancelled);
         await using var transaction = await connection.BeginTransactionAsync(Cancelled);
-        await jobs.EnqueueAsync(transaction, new Paid(2), job => job with { Unique = unique }, Cancelled);
+        await jobs.In(transaction).EnqueueAsync(new Paid(2), job => job with { Unique = unique }, Cancelled);
         await transaction.CommitAsync(Cancelled);
         await Eventually.HoldsAsync(async () => await CountAsync() == 0, "the table is empty");
 
@@ -258,7 +258,7 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
             await connection.OpenAsync(Cancelled);
             var jobs = host.Services.GetRequiredService<IJobClient>();
             await Assert.ThrowsAsync<TransactionAbortedException>(
-                () => jobs.EnqueueAsync(connection, new Paid(2), cancellationToken: Cancelled));
+                () => jobs.In(connection).EnqueueAsync(new Paid(2), Cancelled));
         }
 
         Assert.Equal(1, await CountAsync());
@@ -274,8 +274,8 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
             await (use == ConnectionUse.OpenedBeforeScope ? connection.OpenAsync(Cancelled) : Task.CompletedTask);
             using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
             await (use == ConnectionUse.OpenedInScope ? connection.OpenAsync(Cancelled) : Task.CompletedTask);
-            await jobs.EnqueueAsync(connection, new Paid(order), cancellationToken: Cancelled);
-            await jobs.EnqueueAsync(connection, new Paid(order), cancellationToken: Cancelled);
+            await jobs.In(connection).EnqueueAsync(new Paid(order), Cancelled);
+            await jobs.In(connection).EnqueueAsync(new Paid(order), Cancelled);
             Assert.Equal(use == ConnectionUse.Closed, connection.State == ConnectionState.Closed);
             if (commits)
             {
@@ -305,7 +305,7 @@ public abstract class OutboxTests(OneNode node) : IAsyncLifetime
         var jobs = host.Services.GetRequiredService<IJobClient>();
         foreach (var order in orders)
         {
-            await jobs.EnqueueAsync(transaction, new Paid(order), cancellationToken: Cancelled);
+            await jobs.In(transaction).EnqueueAsync(new Paid(order), Cancelled);
         }
 
         if (commits)
@@ -445,6 +445,9 @@ public sealed class PostgreSqlOutboxTests(OneNode node, PostgreSqlServer server)
     [Fact]
     public Task Concurrent_first_transactions_create_one_table() => CheckFirstTransactionsAsync();
 
+    [Fact]
+    public Task Transactions_with_keys_in_any_order_do_not_deadlock() => CheckNoDeadlockAsync();
+
     [Theory]
     [InlineData(ConnectionUse.OpenedInScope)]
     [InlineData(ConnectionUse.OpenedBeforeScope)]
@@ -511,6 +514,9 @@ public sealed class MariaDbOutboxTests(OneNode node, MariaDbServer server)
     [Fact]
     public Task Concurrent_first_transactions_create_one_table() => CheckFirstTransactionsAsync();
 
+    [Fact]
+    public Task Transactions_with_keys_in_any_order_do_not_deadlock() => CheckNoDeadlockAsync();
+
     [Theory]
     [InlineData(ConnectionUse.OpenedInScope)]
     [InlineData(ConnectionUse.OpenedBeforeScope)]
@@ -533,7 +539,7 @@ public sealed class MariaDbOutboxTests(OneNode node, MariaDbServer server)
                 "INSERT INTO orders VALUES (1); SELECT COUNT(*) FROM orders", connection, transaction);
             Assert.Equal(1L, await order.ExecuteScalarAsync(Cancelled));
             await host.Services.GetRequiredService<IJobClient>()
-                .EnqueueAsync(transaction, new Paid(1), cancellationToken: Cancelled);
+                .In(transaction).EnqueueAsync(new Paid(1), Cancelled);
         }
 
         Assert.Equal((0L, 0L), (await RunAsync("SELECT COUNT(*) FROM orders"), await CountAsync()));
@@ -565,7 +571,7 @@ public sealed class MariaDbOutboxTests(OneNode node, MariaDbServer server)
         await connection.OpenAsync(Cancelled);
         await using var transaction = await connection.BeginTransactionAsync(Cancelled);
         await host.Services.GetRequiredService<IJobClient>()
-            .EnqueueAsync(transaction, new Paid(1), cancellationToken: Cancelled);
+            .In(transaction).EnqueueAsync(new Paid(1), Cancelled);
 
         Assert.Equal(0, await RelayAsync(host));
         await transaction.CommitAsync(Cancelled);

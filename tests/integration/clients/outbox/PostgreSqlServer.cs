@@ -30,7 +30,9 @@ public sealed class PostgreSqlServer : IAsyncLifetime
             Assert.True(end.ExitCode == 0, end.Error);
         }
 
-        _server = Start(postgres, "-D", data, "-k", _directory, "-c", "listen_addresses=", "-c", "fsync=off");
+        // Each test's database has its own connection pool, which stays open until the class has finished.
+        _server = Start(
+            postgres, "-D", data, "-k", _directory, "-N", "300", "-c", "listen_addresses=", "-c", "fsync=off");
         await _server.WaitForOutputAsync("ready to accept connections");
     }
 

@@ -23,16 +23,16 @@ public sealed class CallTests
         CultureInfo.CurrentCulture = CultureInfo.GetCultureInfo("de-DE");
         CultureInfo.CurrentUICulture = CultureInfo.GetCultureInfo("fr-FR");
         var customer = "anna@example.org";
-        var id = await JobsOf(sched).EnqueueAsync<IMailer>(
+        var handle = await JobsOf(sched).EnqueueAsync<IMailer>(
             mailer => mailer.SendAsync(customer, new Bill(7, 1234.5m), null!, default),
             job => job.Then<IMailer>(mailer => mailer.Count()),
             Cancelled);
 
         CultureInfo.CurrentCulture = CultureInfo.CurrentUICulture = CultureInfo.InvariantCulture;
         await sched.RunDueAsync();
-        Assert.Equal([$"bill 7 over 1234.5 to anna@example.org, {id}", "de-DE fr-FR", "counted"], _notes.Take());
+        Assert.Equal([$"bill 7 over 1234.5 to anna@example.org, {handle}", "de-DE fr-FR", "counted"], _notes.Take());
 
-        var job = await sched.Services.GetRequiredService<SchedClient>().GetAsync(id, Cancelled);
+        var job = await sched.Services.GetRequiredService<SchedClient>().GetAsync(handle.Id, Cancelled);
         Assert.Equal("IMailer.SendAsync", job.Type);
         Assert.Equal(
             """{"to":"anna@example.org","bill":{"number":7,"sum":1234.5}}"""u8.ToArray(), job.Payload.ToArray());
@@ -119,9 +119,9 @@ public sealed class CallTests
             () => jobs.EnqueueAsync<IMailer>(mailer => mailer.SendAll(), cancellationToken: Cancelled));
         Assert.Contains("it returns a sequence", lazy.Message, StringComparison.Ordinal);
 
-        var id = await jobs.EnqueueAsync<IMailer>(mailer => mailer.Forget(), cancellationToken: Cancelled);
+        var handle = await jobs.EnqueueAsync<IMailer>(mailer => mailer.Forget(), cancellationToken: Cancelled);
         await sched.RunDueAsync();
-        var job = await sched.Services.GetRequiredService<SchedClient>().GetAsync(id, Cancelled);
+        var job = await sched.Services.GetRequiredService<SchedClient>().GetAsync(handle.Id, Cancelled);
         Assert.Equal(JobState.Dead, job.State);
         Assert.Empty(_notes.Take());
     }

@@ -98,7 +98,7 @@ public sealed class SchedTestTests
             await using (var transaction = await database.BeginTransactionAsync(Cancelled))
             {
                 await JobsOf(sched)
-                    .EnqueueAsync(transaction, new Try($"order {number}", 0), cancellationToken: Cancelled);
+                    .In(transaction).EnqueueAsync(new Try($"order {number}", 0), Cancelled);
                 await transaction.CommitAsync(Cancelled);
             }
 
@@ -116,8 +116,8 @@ public sealed class SchedTestTests
         await database.OpenAsync(Cancelled);
         await using var sched = await SchedTest.StartAsync(notes.NewApplication(), Noon);
         await using var transaction = await database.BeginTransactionAsync(Cancelled);
-        await JobsOf(sched).EnqueueAsync(
-            transaction, new Try("later", 0), job => job with { Delay = TimeSpan.FromHours(1) }, Cancelled);
+        await JobsOf(sched).In(transaction).EnqueueAsync(
+            new Try("later", 0), job => job with { Delay = TimeSpan.FromHours(1) }, Cancelled);
         await transaction.CommitAsync(Cancelled);
 
         await sched.AdvanceAsync(TimeSpan.FromHours(2));

@@ -69,7 +69,7 @@ public sealed class StatsTests
     private static (long Started, long Succeeded, long Failed) CountsOf(V1.JobStats stats) =>
         (stats.Started, stats.Succeeded, stats.FailedAttempts);
 
-    private static Task<string> EnqueueAsync(SchedTest sched, Try job, TimeSpan delay, RetryPolicy retry) =>
+    private static Task<JobHandle> EnqueueAsync(SchedTest sched, Try job, TimeSpan delay, RetryPolicy retry) =>
         sched.Services.GetRequiredService<IJobClient>().EnqueueAsync(
             job, request => request with { Delay = delay, Retry = retry }, Cancelled);
 }

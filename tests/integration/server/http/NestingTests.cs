@@ -58,7 +58,7 @@ public sealed class NestingTests(Programs.OneNode node) : IClassFixture<Programs
         SchedException[] errors =
         [
             await Assert.ThrowsAsync<SchedException>(() => client.SubmitAsync(chain, Stop)),
-            await Assert.ThrowsAsync<SchedException>(() => client.PrepareAsync(chain)),
+            Assert.Throws<SchedException>(() => client.PrepareSubmit(chain)),
         ];
 
         Assert.All(errors, static error => Assert.Equal(ErrorReasons.InvalidField, error.Reason));

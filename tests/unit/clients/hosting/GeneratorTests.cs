@@ -62,6 +62,11 @@ public sealed class GeneratorTests
             {{Messages}}
             public class Clerk : IJob<OrderPlaced>, IJob<OrderPaid> { {{RunOrder}} {{RunPaid}} }
             public abstract class Unfinished : IJob { {{Run}} }
+            public record Quote : IReturns<int[]>;
+            public class Quotes : IJob<Quote, int[]>
+            {
+                public Task<int[]> RunAsync(Quote quote, JobContext job, CancellationToken stop) => null;
+            }
             """);
         var program = Compile(
             "Program",
@@ -85,7 +90,7 @@ public sealed class GeneratorTests
             .GetType("Sched.Hosting.DiscoveredHandlers")!
             .GetMethod("Catalog", BindingFlags.NonPublic | BindingFlags.Static)!.Invoke(null, null)!;
         Assert.Equal(
-            ["nightly-report NightlyReport", "order-paid Clerk", "order-placed Clerk"],
+            ["nightly-report NightlyReport", "order-paid Clerk", "order-placed Clerk", "quote Quotes"],
             catalog.Entries.Select(static each => $"{each.Kind.Type} {each.Handler.Name}").Order());
         var report = Assert.Single(catalog.Entries, static each => each.Times is not null);
         Assert.Equal(["30 2 * * *", "0 18 * * FRI"], report.Times!.Cron);

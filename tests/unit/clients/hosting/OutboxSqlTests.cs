@@ -11,9 +11,10 @@ namespace Sched.Tests.Hosting;
 public sealed class OutboxSqlTests
 {
     [Theory]
-    [InlineData(OutboxSql.Add)]
+    [InlineData(OutboxSql.Inspect)]
+    [InlineData(OutboxSql.RemoveVersion)]
     [InlineData(OutboxSql.Reject)]
-    [InlineData(OutboxSql.RetryRejected)]
+    [InlineData(OutboxSql.Retry)]
     [InlineData(OutboxSql.CountRejected)]
     [InlineData(OutboxSql.CountForeign)]
     public void The_SQL_Server_parser_accepts_the_shared_SQL(string sql) => Assert.Empty(ErrorsIn(sql));
@@ -23,8 +24,8 @@ public sealed class OutboxSqlTests
     {
         var sql = OutboxSql.SqlServer;
         Assert.All(
-            [sql.BeforeTable + sql.Table, sql.RequireTransaction + OutboxSql.Add, sql.Find, sql.Read,
-                OutboxSql.Remove([1, 2])],
+            [sql.BeforeTable + sql.Tables, sql.RequireTransaction + sql.Add, sql.AddOrdered, sql.Find, sql.Read,
+                sql.ReadRejected, sql.ReadOldVersions, OutboxSql.Remove([1, 2])],
             static text => Assert.Empty(ErrorsIn(text)));
         Assert.NotEmpty(ErrorsIn(OutboxSql.MySql.Read));
     }

@@ -18,7 +18,7 @@ namespace Sched.Tests.Hosting;
 /// Enqueues jobs in a transaction of the application's database (in-memory SQLite), running each relay step explicitly.
 /// Tests with real nodes and PostgreSQL are in tests/integration/clients/outbox.
 /// </summary>
-public sealed class OutboxTests : IDisposable
+public sealed partial class OutboxTests : IDisposable
 {
     private readonly string _database = $"Data Source={Guid.NewGuid():N};Mode=Memory;Cache=Shared";
     private readonly SqliteConnection _connection;
@@ -183,7 +183,7 @@ public sealed class OutboxTests : IDisposable
     }
 
     [Theory]
-    [InlineData(StatusCode.AlreadyExists, ErrorReasons.UniqueConflict, "", "deleted")]
+    [InlineData(StatusCode.AlreadyExists, ErrorReasons.UniqueConflict, "", "rejected")]
     [InlineData(StatusCode.AlreadyExists, ErrorReasons.JobIdReused, "", "rejected")]
     [InlineData(StatusCode.InvalidArgument, ErrorReasons.InvalidField, "", "rejected")]
     [InlineData(StatusCode.OutOfRange, ErrorReasons.DueOutOfRange, "", "rejected")]
@@ -212,7 +212,7 @@ public sealed class OutboxTests : IDisposable
         void RelayUntilEmpty() => shop.Run(() => relay.RunAsync(new CancellationToken(canceled: true)));
 
         RelayUntilEmpty();
-        Assert.Equal(outcome == "deleted" ? HealthStatus.Healthy : HealthStatus.Degraded, Health(shop).Status);
+        Assert.Equal(HealthStatus.Degraded, Health(shop).Status);
         shop.Cluster.Serve = Accept;
         RelayUntilEmpty();
 
@@ -258,7 +258,7 @@ public sealed class OutboxTests : IDisposable
     {
         using var shop = Start();
         Place(shop, 1);
-        Run($"UPDATE sched_outbox SET job = {bytes}");
+        Run($"UPDATE sched_outbox SET operation = {bytes}");
         Place(shop, 2);
 
         Relay(shop);
@@ -280,8 +280,11 @@ public sealed class OutboxTests : IDisposable
         Func<Task>[] calls =
         [
             () => jobs.EnqueueAsync(order),
-            async () => await jobs.EnqueueAsync(transaction, order),
-            () => jobs.EnqueueAsync(_connection, order),
+            async () => await jobs.In(transaction).EnqueueAsync(order),
+            () => jobs.In(_connection).EnqueueAsync(order),
+            () => jobs.EnqueueManyAsync([order]),
+            () => jobs.SetAsync("key", order),
+            () => jobs.PutScheduleAsync("a", daily, order),
             () => jobs.OpenBatchAsync("import"),
             () => shop.Get<JobClient>().BatchOf("import").EnqueueAsync(order, "7"),
             () => client.SubmitAsync(jobs.JobFor(order)),
@@ -332,7 +335,7 @@ public sealed class OutboxTests : IDisposable
         using var shop = Start();
 
         Assert.Throws<InvalidOperationException>(
-            () => shop.Run(() => shop.Get<IJobClient>().EnqueueAsync(_connection, new OrderPlaced(7))));
+            () => shop.Run(() => shop.Get<IJobClient>().In(_connection).EnqueueAsync(new OrderPlaced(7))));
     }
 
     [Fact]
@@ -449,8 +452,8 @@ public sealed class OutboxTests : IDisposable
         SqliteTransaction transaction,
         int number,
         Func<JobRequest, JobRequest>? change = null) =>
-        shop.Pump.RunHere(() => shop.Get<IJobClient>().EnqueueAsync(
-            transaction, new OrderPlaced(number), change, TestContext.Current.CancellationToken));
+        shop.Pump.RunHere(() => shop.Get<IJobClient>().In(transaction).EnqueueAsync(
+            new OrderPlaced(number), change, TestContext.Current.CancellationToken)).Id;
 
     private static OutboxRelays RelayOf(FakeApplication shop) =>
         shop.Get<IEnumerable<IHostedService>>().OfType<OutboxRelays>().Single();

@@ -16,7 +16,7 @@ internal static class AmbientTransaction
             throw new InvalidOperationException(
                 "Cannot create jobs or schedules inside a TransactionScope: they would run even if the scope rolled "
                 + "back. To commit "
-                + "a job with the scope, pass the scope's database connection to IJobClient.EnqueueAsync (see "
+                + "a job with the scope, pass the scope's database connection to IJobClient.In (see "
                 + "docs/develop/outbox.md). To submit it regardless, make the call inside a scope with "
                 + "TransactionScopeOption.Suppress.");
         }

@@ -1,0 +1,111 @@
+using System.Data.Common;
+using System.Transactions;
+using Sched.Sdk;
+
+namespace Sched.Hosting;
+
+/// <summary>
+/// Submits (enqueues), changes and watches jobs. Get it through dependency injection, for example as an endpoint
+/// parameter. <see cref="SchedClient"/> has the less common calls.
+/// </summary>
+public interface IJobClient : IJobWriter
+{
+    /// <summary>
+    /// Returns a writer that stores operations in your database transaction. After the commit, they take effect even if
+    /// the process exits or the cluster is temporarily unreachable. A rollback discards them. For a <c>DbContext</c>,
+    /// use the package Sched.EntityFrameworkCore.
+    /// </summary>
+    /// <param name="transaction">
+    /// The transaction, in one of the databases of <see cref="SchedOptions.Outbox"/>. It cannot be used inside a
+    /// <see cref="TransactionScope"/>.
+    /// </param>
+    IOutboxWriter In(DbTransaction transaction);
+
+    /// <summary>Returns a writer that stores operations in the current <see cref="TransactionScope"/>.</summary>
+    /// <param name="connection">
+    /// A connection to one of the databases of <see cref="SchedOptions.Outbox"/>. It is enlisted in the scope if
+    /// necessary; SQLite does not support that. A closed connection is opened for each call.
+    /// </param>
+    IOutboxWriter In(DbConnection connection);
+
+    /// <summary>
+    /// Returns a recorder that only collects operations, for a unit of work that later passes them to
+    /// <see cref="IOutboxWriter.WriteAsync"/>.
+    /// </summary>
+    /// <param name="add">Receives each operation.</param>
+    JobRecorder RecordTo(Action<OutboxOperation> add);
+
+    /// <summary>Cancels a job by its ID. A running handler is asked to stop, and may still succeed.</summary>
+    /// <param name="id">The job's ID.</param>
+    /// <param name="cancellationToken">Stops waiting for the response. The job may still be cancelled.</param>
+    /// <exception cref="SchedException">
+    /// <see cref="ErrorReasons.AlreadyFinished"/>, or <see cref="ErrorReasons.JobNotFound"/>, also while the job is
+    /// still in the outbox. <see cref="IJobWriter.CancelByKeyAsync"/> has neither error.
+    /// </exception>
+    Task<CancelResult> CancelByIdAsync(string id, CancellationToken cancellationToken = default);
+
+    /// <summary>Changes the due time of a job that no worker holds.</summary>
+    /// <param name="id">The job's ID.</param>
+    /// <param name="after">The new delay, measured from now.</param>
+    /// <param name="at">The new due time.</param>
+    /// <param name="cancellationToken">Stops waiting for the response. The job may still be rescheduled.</param>
+    /// <exception cref="ArgumentException">
+    /// Both or neither of <paramref name="after"/> and <paramref name="at"/> are given.
+    /// </exception>
+    /// <exception cref="SchedException">The job does not exist, is running, or has finished.</exception>
+    Task RescheduleAsync(
+        string id, TimeSpan? after = null, DateTimeOffset? at = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Streams a job's current state and then its changes, such as attempts and progress, until it has finished.
+    /// Intermediate updates may be skipped; the final update never is. For a job that may still be in the outbox, use
+    /// <see cref="JobHandle.WatchAsync"/>.
+    /// </summary>
+    /// <param name="id">The job's ID.</param>
+    /// <param name="cancellationToken">Ends the stream. The job continues.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.JobNotFound"/>.</exception>
+    IAsyncEnumerable<JobInfo> WatchAsync(string id, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Returns the job for a message without submitting it, for example for a follow-up:
+    /// <c>job with { OnDead = jobs.JobFor(new ReleaseStock(17)) }</c>.
+    /// </summary>
+    /// <param name="message">The message, up to 64 KiB as JSON.</param>
+    JobRequest JobFor(object message);
+
+    /// <summary>
+    /// Opens a batch: a group of jobs, with follow-up jobs that run when the whole group has finished. If a batch with
+    /// the same name and the same follow-up jobs already exists, that batch is returned.
+    /// </summary>
+    /// <param name="name">1 to 100 characters, such as <c>newsletter-2027-01</c>.</param>
+    /// <param name="onSuccess">The message for a job to run when all jobs have succeeded. Default: none.</param>
+    /// <param name="onFinish">The message for a job to run when all jobs have finished. Default: none.</param>
+    /// <param name="cancellationToken">Stops waiting for the response. The batch may still be opened.</param>
+    /// <exception cref="SchedException">A different batch already uses this name, or no node responded.</exception>
+    /// <example>
+    /// <code>
+    /// var batch = await jobs.OpenBatchAsync("newsletter-2027-01", onSuccess: new NewsletterSent("2027-01"));
+    /// SendNewsletter[] mails = [new("anna@example.org"), new("ben@example.org")];
+    /// await batch.EnqueueManyAsync(mails, mail =&gt; mail.Address, cancellationToken);
+    /// await batch.CloseAsync(cancellationToken);
+    ///
+    /// public sealed record SendNewsletter(string Address);
+    ///
+    /// public sealed record NewsletterSent(string Issue);
+    /// </code>
+    /// </example>
+    Task<JobBatch> OpenBatchAsync(
+        string name, object? onSuccess = null, object? onFinish = null, CancellationToken cancellationToken = default);
+
+    /// <summary>Returns a batch, with the counts of its jobs by state.</summary>
+    /// <param name="name">The batch's name.</param>
+    /// <param name="cancellationToken">Cancels the request.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.BatchNotFound"/>.</exception>
+    Task<BatchInfo> GetBatchAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Streams a batch's current state and then its changes, until it is done or cancelled.</summary>
+    /// <param name="name">The batch's name.</param>
+    /// <param name="cancellationToken">Ends the stream. The batch continues.</param>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.BatchNotFound"/>.</exception>
+    IAsyncEnumerable<BatchInfo> WatchBatchAsync(string name, CancellationToken cancellationToken = default);
+}

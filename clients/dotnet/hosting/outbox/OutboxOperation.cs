@@ -1,0 +1,36 @@
+using Sched.Sdk;
+
+namespace Sched.Hosting;
+
+/// <summary>An operation from a <see cref="JobRecorder"/>, for <see cref="IOutboxWriter.WriteAsync"/>.</summary>
+public sealed class OutboxOperation
+{
+    internal OutboxOperation(string id, PreparedOperation prepared, string? keyHash) =>
+        (Id, Prepared, KeyHash) = (id, prepared, keyHash);
+
+    /// <summary>The job's ID, or a unique description of an operation that creates no job.</summary>
+    internal string Id { get; }
+
+    internal PreparedOperation Prepared { get; }
+
+    /// <summary>Identifies the unique key or schedule whose operations are ordered; null if unordered.</summary>
+    internal string? KeyHash { get; }
+
+    internal bool HasGeneratedId { get; init; }
+
+    /// <summary>The job's unique key; null if it has none.</summary>
+    internal string? UniqueKey { get; init; }
+
+    /// <summary>Where the operation was last written; null until then.</summary>
+    internal OutboxReceipt? Receipt { get; set; }
+
+    /// <summary>Describes the operation for a log.</summary>
+    public override string ToString() => Id;
+}
+
+/// <summary>Identifies the transaction in which an operation was written.</summary>
+/// <param name="Database">The database.</param>
+/// <param name="TransactionId">The database's ID of the transaction; 0 if the dialect has none.</param>
+/// <param name="HasEnded">Whether the transaction has ended. It is used only if there is no transaction ID.</param>
+/// <param name="Version">The operation's version; 0 if it is unordered.</param>
+internal sealed record OutboxReceipt(OutboxDatabase Database, long TransactionId, Func<bool> HasEnded, long Version);

@@ -1,0 +1,159 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Sched.Hosting;
+using Sched.Sdk;
+using Xunit;
+
+namespace Sched.Tests.Integration.Outbox;
+
+/// <content>Operations by key, and handles. Unless a test starts its host, it runs each relay pass itself.</content>
+public abstract partial class OutboxTests
+{
+    private static readonly TimeSpan Later = TimeSpan.FromDays(3);
+
+    [Fact]
+    public async Task The_last_operation_on_a_key_or_schedule_takes_effect()
+    {
+        using var host = NewHost();
+        var client = host.Services.GetRequiredService<SchedClient>();
+        var (key, daily) = (_queue, ScheduleTimes.Daily(new TimeOnly(8, 0), "UTC"));
+        var first = await CommitAsync(host, jobs => jobs.Set(key, new Paid(1), Later));
+
+        // Keys that differ only in case, and a schedule with a key's name, are independent.
+        var other = await CommitAsync(host, jobs => jobs.Set(key.ToUpperInvariant(), new Paid(2), Later));
+        await RunInAsync(host, jobs => jobs.PutSchedule(key, daily, new Paid(3)));
+        Assert.Equal(3, await RelayAsync(host));
+        Assert.Equal(JobState.Scheduled, (await client.GetAsync(first.Id, Cancelled)).State);
+        await client.Schedules.GetAsync(key, Cancelled);
+
+        var second = await CommitAsync(host, jobs => jobs.Set(key, new Paid(4), Later));
+        await RunInAsync(host, jobs =>
+        {
+            jobs.Cancel(key);
+            jobs.DeleteSchedule(key);
+            jobs.DeleteSchedule($"{key}-missing");
+        });
+        await RelayAsync(host);
+
+        Assert.Equal(0, await CountAsync());
+        Assert.Equal(JobState.Cancelled, (await first.WaitAsync(Cancelled)).State);
+        Assert.Equal(NotSubmittedReason.Superseded, await FailureOfAsync(second));
+        Assert.Equal(JobState.Scheduled, (await client.GetAsync(other.Id, Cancelled)).State);
+        var deleted = await Assert.ThrowsAsync<SchedException>(() => client.Schedules.GetAsync(key, Cancelled));
+        Assert.Equal(ErrorReasons.ScheduleNotFound, deleted.Reason);
+    }
+
+    [Fact]
+    public async Task A_version_rises_after_a_cleanup_and_despite_a_slow_clock()
+    {
+        const string Version = "SELECT MAX(version) FROM sched_outbox_versions";
+        using var host = NewHost();
+        var database = host.Services.GetRequiredService<Sched.Hosting.Outbox>().Databases[0];
+        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        var first = (long)(await RunAsync(Version))!;
+        await RelayAsync(host);
+        Assert.Equal(0, await database.RemoveOldVersionsAsync(Cancelled));
+
+        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        await RunAsync("UPDATE sched_outbox_versions SET version = version - 90000000000");
+        Assert.Equal(0, await database.RemoveOldVersionsAsync(Cancelled));
+        await RelayAsync(host);
+        Assert.Equal(1, await database.RemoveOldVersionsAsync(Cancelled));
+        Assert.Equal(DBNull.Value, await RunAsync(Version));
+
+        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        Assert.InRange((long)(await RunAsync(Version))!, first + 1, first + 3_600_000_000);
+
+        await RunAsync($"UPDATE sched_outbox_versions SET version = {first * 2}");
+        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        Assert.Equal((first * 2) + 1, await RunAsync(Version));
+    }
+
+    [Fact]
+    public async Task A_rejected_job_ends_its_wait_and_is_discarded_by_a_later_cancel()
+    {
+        using var host = NewHost();
+        var job = await CommitAsync(
+            host, jobs => jobs.Set(_queue, new Paid(1), change: static job => job with { Priority = 99 }));
+        await RelayAsync(host);
+        Assert.Equal(NotSubmittedReason.Rejected, await FailureOfAsync(job));
+
+        await RunInAsync(host, jobs => jobs.Cancel(_queue));
+        await RelayAsync(host);
+        Assert.Equal(0, await CountAsync());
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_wait_that_starts_inside_the_transaction_follows_its_outcome(bool commits)
+    {
+        using var host = await StartAsync();
+        await using var connection = Connect(Database);
+        await connection.OpenAsync(Cancelled);
+        await using var transaction = await connection.BeginTransactionAsync(Cancelled);
+        var jobs = host.Services.GetRequiredService<IJobClient>().In(transaction);
+        JobHandle[] handles =
+        [
+            await jobs.EnqueueAsync(new Paid(1), Cancelled),
+            await jobs.EnqueueAsync(new Paid(2), job => job with { Id = _queue }, Cancelled),
+            await jobs.SetAsync(_queue, new Paid(3), cancellationToken: Cancelled),
+        ];
+        var waits = Array.ConvertAll(handles, static job => job.WaitAsync(Cancelled));
+        await Raft.Eventually.NeverHolds(
+            () => waits.Any(static wait => wait.IsCompleted), TimeSpan.FromMilliseconds(200));
+
+        await (commits ? transaction.CommitAsync(Cancelled) : transaction.RollbackAsync(Cancelled));
+
+        foreach (var wait in waits)
+        {
+            if (commits)
+            {
+                Assert.Equal(JobState.Succeeded, (await wait).State);
+            }
+            else
+            {
+                var error = await Assert.ThrowsAsync<JobNotSubmittedException>(() => wait);
+                Assert.Equal(NotSubmittedReason.NotCommitted, error.Reason);
+            }
+        }
+    }
+
+    protected async Task CheckNoDeadlockAsync()
+    {
+        using var host = await StartAsync();
+        string[] keys = [.. Enumerable.Range(0, 4).Select(number => $"{_queue}-{number}")];
+        await RunInAsync(host, jobs => Array.ForEach(keys, jobs.Cancel));
+
+        await Task.WhenAll(Enumerable.Range(0, 5).Select(async _ =>
+        {
+            for (var round = 0; round < 8; round++)
+            {
+                await RunInAsync(host, jobs => Array.ForEach([.. keys.Shuffle().Take(3)], jobs.Cancel));
+            }
+        }));
+
+        await Raft.Eventually.HoldsAsync(async () => await CountAsync() == 0, "the table is empty");
+    }
+
+    private static async Task<NotSubmittedReason> FailureOfAsync(JobHandle job) =>
+        (await Assert.ThrowsAsync<JobNotSubmittedException>(() => job.WaitAsync(Cancelled))).Reason;
+
+    private async Task<JobHandle> CommitAsync(IHost host, Func<JobRecorder, JobHandle> record)
+    {
+        JobHandle? job = null;
+        await RunInAsync(host, jobs => job = record(jobs));
+        return job!;
+    }
+
+    private async Task RunInAsync(IHost host, Action<JobRecorder> record)
+    {
+        var (jobs, operations) = (host.Services.GetRequiredService<IJobClient>(), new List<OutboxOperation>());
+        record(jobs.RecordTo(operations.Add));
+        await using var connection = Connect(Database);
+        await connection.OpenAsync(Cancelled);
+        await using var transaction = await connection.BeginTransactionAsync(Cancelled);
+        await jobs.In(transaction).WriteAsync(operations, Cancelled);
+        await transaction.CommitAsync(Cancelled);
+    }
+}

@@ -1,0 +1,207 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Text.Json.Serialization;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Sched.Hosting;
+using Sched.Sdk;
+using Sched.Testing;
+using Xunit;
+
+namespace Sched.Tests.Integration.Testing;
+
+/// <summary>Results, keys, schedules and batches through <see cref="IJobClient"/>, with an in-memory node.</summary>
+public sealed partial class JobClientTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+
+    private readonly string _database = $"Data Source={Guid.NewGuid():N};Mode=Memory;Cache=Shared";
+    private readonly Journal _journal = new();
+    private SchedTest _sched = null!;
+
+    internal interface IJournal
+    {
+        void Note(string text, JobContext job);
+    }
+
+    private static CancellationToken Cancelled => TestContext.Current.CancellationToken;
+
+    private IJobClient Jobs => _sched.Services.GetRequiredService<IJobClient>();
+
+    public async ValueTask InitializeAsync()
+    {
+        var application = Host.CreateEmptyApplicationBuilder(new());
+        application.Services.AddSingleton(_journal).AddSingleton<IJournal>(_journal);
+        application.AddSched(new JobCatalog().Add<Quotes, Quote, Price>().Add<Invoices, Invoice>(), sched =>
+        {
+            // As under Native AOT, only the types of the context can be serialized.
+            sched.Json.TypeInfoResolver = Types.Default;
+            sched.Outbox = _ => new SqliteConnection(_database);
+            sched.AllowMethodCalls<IJournal>();
+            sched.OnSubmit(static (_, job, _) => job.With("tenant", "acme"));
+        });
+        _sched = await SchedTest.StartAsync(application);
+    }
+
+    public ValueTask DisposeAsync() => _sched.DisposeAsync();
+
+    [Fact]
+    public async Task A_started_job_has_a_typed_result_and_a_repeated_start_finds_it()
+    {
+        var (jobs, requestId, cancellationToken) = (Jobs, "request-1", Cancelled);
+
+        var job = await jobs.StartAsync(new Quote(6), id: requestId, cancellationToken: cancellationToken);
+        Price price = await job.ResultAsync(cancellationToken);
+        await foreach (var update in jobs.WatchAsync(job.Id, cancellationToken))
+        {
+            Assert.Equal(JobState.Succeeded, update.State);
+        }
+
+        var again = await jobs.StartAsync(new Quote(6), id: requestId, cancellationToken: cancellationToken);
+        Assert.Equal((42, false), (price.Total, job.IsDuplicate));
+        Assert.Equal((requestId, true, JobState.Succeeded), (again.Id, again.IsDuplicate, again.State));
+        Assert.Equal(price, await again.ResultAsync(cancellationToken));
+    }
+
+    [Theory]
+    [InlineData(-1, JobState.Dead)]
+    [InlineData(5_000, JobState.Succeeded)]
+    public async Task A_failed_job_or_an_oversized_result_throws(int items, JobState state)
+    {
+        var job = await Jobs.StartAsync(new Quote(items), cancellationToken: Cancelled);
+
+        Assert.Equal(state, (await Assert.ThrowsAsync<JobResultException>(() => job.ResultAsync(Cancelled))).State);
+    }
+
+    [Fact]
+    public async Task A_continuation_reads_the_typed_result_of_its_parent()
+    {
+        await Jobs.EnqueueAsync(new Quote(3_000), static job => job.Then(new Invoice()), Cancelled);
+        await _sched.RunDueAsync();
+        Assert.Equal(["invoice 21000 acme"], _journal.Lines);
+
+        var orphan = await Jobs.EnqueueAsync(new Invoice(), Cancelled);
+        var failed = await orphan.WaitAsync(Cancelled);
+        Assert.Equal((JobState.Dead, 1), (failed.State, failed.Attempts));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Hooks_traces_and_method_calls_work_with_keys_and_schedules(bool isInTransaction)
+    {
+        await using var connection = new SqliteConnection(_database);
+        await connection.OpenAsync(Cancelled);
+        await using var transaction = await connection.BeginTransactionAsync(Cancelled);
+        IJobWriter jobs = isInTransaction ? Jobs.In(transaction) : Jobs;
+        var daily = ScheduleTimes.Daily(TimeOnly.FromDateTime(_sched.Now.UtcDateTime).AddHours(12), "UTC");
+        using var request = new Activity("request").Start();
+
+        await SetAsync("a", "replaced");
+        await SetAsync("b", "cancelled");
+        await jobs.CancelByKeyAsync("b", Cancelled);
+        await jobs.CancelByKeyAsync("missing", Cancelled);
+        await PutAsync("deleted");
+        await jobs.DeleteScheduleAsync("deleted", Cancelled);
+        await jobs.DeleteScheduleAsync("missing", Cancelled);
+        await PutAsync("scheduled");
+        JobHandle[] traced =
+        [
+            await SetAsync("a", "set"),
+            await jobs.StartAsync(new Quote(1), cancellationToken: Cancelled),
+            .. await jobs.EnqueueManyAsync([new Quote(2), new Quote(3)], Cancelled),
+        ];
+        await transaction.CommitAsync(Cancelled);
+        await _sched.RunDueAsync();
+
+        foreach (var job in traced)
+        {
+            var headers = (await job.WatchAsync(Cancelled).FirstAsync(Cancelled)).Headers;
+            Assert.Equal("acme", headers["tenant"]);
+            Assert.Equal(request.TraceId, ActivityContext.Parse(headers["traceparent"], null).TraceId);
+        }
+
+        await _sched.AdvanceAsync(Day);
+        Assert.Equal(["scheduled acme", "set acme"], _journal.Lines);
+
+        Task<JobHandle> SetAsync(string key, string text) =>
+            jobs.SetAsync<IJournal>(key, journal => journal.Note(text, null!), Day, cancellationToken: Cancelled);
+
+        Task PutAsync(string name) => jobs.PutScheduleAsync<IJournal>(
+            name, daily, journal => journal.Note(name, null!), cancellationToken: Cancelled);
+    }
+
+    [Fact]
+    public async Task A_job_is_rescheduled_and_cancelled_by_its_ID()
+    {
+        var jobs = await Jobs.EnqueueManyAsync(
+            [new Quote(1), new Quote(2), new Quote(3)], static (_, job) => job with { Delay = 9 * Day }, Cancelled);
+        Assert.All(jobs, static job => Assert.Equal(JobState.Scheduled, job.State));
+
+        await Jobs.RescheduleAsync(jobs[0].Id, after: Day, cancellationToken: Cancelled);
+        await Jobs.RescheduleAsync(jobs[1].Id, at: _sched.Now + Day, cancellationToken: Cancelled);
+        await Jobs.CancelByIdAsync(jobs[2].Id, Cancelled);
+        await Assert.ThrowsAsync<ArgumentException>(() => Jobs.RescheduleAsync("a", cancellationToken: Cancelled));
+        await _sched.AdvanceAsync(Day);
+
+        Assert.Equal(
+            [JobState.Succeeded, JobState.Succeeded, JobState.Cancelled],
+            (await Task.WhenAll(jobs.Select(static job => job.WaitAsync(Cancelled)))).Select(static job => job.State));
+    }
+
+    [Fact]
+    public async Task A_batch_reports_its_counts()
+    {
+        var batch = await Jobs.OpenBatchAsync("import", cancellationToken: Cancelled);
+        await batch.EnqueueManyAsync(
+            [new Quote(1), new Quote(2), new Quote(-1)], static quote => $"{quote.Items}", Cancelled);
+        await batch.CloseAsync(Cancelled);
+
+        BatchInfo[] views =
+        [
+            await Jobs.WatchBatchAsync("import", Cancelled).LastAsync(Cancelled),
+            await batch.WaitAsync(Cancelled),
+            await Jobs.GetBatchAsync("import", Cancelled),
+        ];
+
+        Assert.All(views, static view => Assert.Equal((2, 1), (view.Succeeded, view.Dead)));
+    }
+
+    internal sealed record Quote(int Items) : IReturns<Price>;
+
+    internal sealed record Price(int Total, string Text);
+
+    internal sealed record Invoice;
+
+    private sealed class Quotes : IJob<Quote, Price>
+    {
+        public Task<Price> RunAsync(Quote message, JobContext job, CancellationToken cancellationToken) =>
+            message.Items < 0
+                ? throw new JobFailedException("No items.")
+                : Task.FromResult(new Price(message.Items * 7, new string('x', message.Items)));
+    }
+
+    private sealed class Invoices(Journal journal) : IJob<Invoice>
+    {
+        public Task RunAsync(Invoice message, JobContext job, CancellationToken cancellationToken)
+        {
+            journal.Note($"invoice {job.GetParentResult<Price>().Total}", job);
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class Journal : IJournal
+    {
+        private readonly ConcurrentQueue<string> _lines = [];
+
+        public void Note(string text, JobContext job) => _lines.Enqueue($"{text} {job.Headers["tenant"]}");
+
+        public string[] Lines => [.. _lines];
+    }
+
+    [JsonSerializable(typeof(Quote))]
+    [JsonSerializable(typeof(Price))]
+    [JsonSerializable(typeof(Invoice))]
+    private sealed partial class Types : JsonSerializerContext;
+}

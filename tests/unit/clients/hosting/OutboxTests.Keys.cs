@@ -1,0 +1,86 @@
+using Grpc.Core;
+using Sched.Hosting;
+using Sched.Sdk;
+using Sched.V1;
+using Xunit;
+using UniqueConflict = Sched.Sdk.UniqueConflict;
+
+namespace Sched.Tests.Hosting;
+
+/// <content>Operations by key.</content>
+public sealed partial class OutboxTests
+{
+    [Theory]
+    [InlineData(UniqueConflict.Reject, 0)]
+    [InlineData(UniqueConflict.ReturnExisting, 1)]
+    [InlineData(UniqueConflict.Replace, 1)]
+    [InlineData(UniqueConflict.Latest, 1)]
+    public void A_unique_conflict_drops_only_a_job_that_asked_for_it(UniqueConflict onConflict, int rejected)
+    {
+        using var shop = Start();
+        Place(shop, 7, job => job with { Unique = new() { Key = "a", OnConflict = onConflict } });
+        var error = new ItemError { Code = (int)StatusCode.AlreadyExists, Reason = ErrorReasons.UniqueConflict };
+        shop.Cluster.Serve = _ => new SubmitJobsResponse { Results = { new V1.SubmitResult { Error = error } } };
+
+        Relay(shop);
+
+        Assert.Equal((rejected, rejected), (Count("sched_outbox"), Count("sched_outbox WHERE rejected IS NOT NULL")));
+    }
+
+    [Fact]
+    public void An_operation_deletes_the_undelivered_rows_of_its_key_and_has_a_higher_version()
+    {
+        using var shop = Start();
+        var versions = new List<long>();
+        shop.Cluster.Serve = call =>
+        {
+            versions.Add(call.Request<SubmitJobsRequest>().Jobs.Single().Unique.Version);
+            return Accept(call);
+        };
+        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1)));
+        Relay(shop);
+
+        Commit(shop, static jobs => jobs.Cancel("a"));
+        Place(shop, 2, static job => job with { Unique = new() { Key = "a", OnConflict = UniqueConflict.Replace } });
+        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(3)));
+
+        Assert.Equal(1, Count("sched_outbox"));
+        Relay(shop);
+        Assert.Equal(["""order-placed {"number":1}""", """order-placed {"number":3}"""], _submitted);
+        Assert.InRange(versions[0], 1, versions[1] - 3);
+    }
+
+    [Fact]
+    public void A_rejected_job_that_outlived_a_cancel_is_not_retried_at_startup()
+    {
+        using var shop = Start();
+        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1)));
+
+        // This is the state after a cancel skipped the row that a relay had locked, and was then delivered.
+        Run("UPDATE sched_outbox SET rejected = 'QUEUE_NOT_FOUND'; UPDATE sched_outbox_versions SET version = 9e15");
+        Relay(shop);
+
+        Assert.Empty(_submitted);
+        Assert.Equal(0, Count("sched_outbox"));
+    }
+
+    [Fact]
+    public void An_invalid_operation_is_rejected_when_it_is_recorded()
+    {
+        using var shop = Start();
+        var (jobs, order) = (shop.Get<IJobClient>().RecordTo(static _ => Assert.Fail()), new OrderPlaced(1));
+
+        Assert.Throws<ArgumentException>(() => jobs.Cancel(""));
+        Assert.Throws<ArgumentException>(() => jobs.Cancel(new string('k', 129)));
+        Assert.Throws<ArgumentException>(() => jobs.Set("a", order, after: TimeSpan.Zero, at: shop.Now));
+    }
+
+    private void Commit(FakeApplication shop, Action<JobRecorder> record)
+    {
+        var (jobs, operations) = (shop.Get<IJobClient>(), new List<OutboxOperation>());
+        record(jobs.RecordTo(operations.Add));
+        using var transaction = _connection.BeginTransaction();
+        jobs.In(transaction).Write(operations);
+        transaction.Commit();
+    }
+}
