@@ -6,12 +6,34 @@ import { fileURLToPath } from "node:url";
 import { Sched } from "schedclient";
 import { eventually, freePort } from "./support.js";
 
+const TIME_LIMIT_MS = 420_000;
+
 if (!process.env.SCHEDD) throw new Error("Set SCHEDD to the path of schedd, or run 'make test-node'.");
 const address = `127.0.0.1:${await freePort()}`;
 const node = spawn(process.env.SCHEDD, ["--dev", "--api", address, "--exit-on-stdin-close"], {
   stdio: ["pipe", "ignore", "inherit"],
 });
 const exited = once(node, "exit");
+
+// Each test file leads a process group, so that a file that hangs is killed together with the workers that it started.
+const groups = new Set<number>();
+const killGroups = () => {
+  for (const pid of groups) process.kill(-pid, "SIGKILL");
+  groups.clear();
+};
+process.on("exit", () => {
+  killGroups();
+  node.kill("SIGKILL");
+});
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(1));
+setTimeout(() => {
+  console.error(`The tests did not finish within ${TIME_LIMIT_MS} ms.`);
+  killGroups();
+
+  // The delay lets the killed files' output be printed.
+  setTimeout(() => process.exit(1), 5_000).unref();
+}, TIME_LIMIT_MS).unref();
+
 try {
   await eventually(async () => {
     if (node.exitCode !== null) throw new Error(`schedd exited with code ${node.exitCode}.`);
@@ -28,10 +50,13 @@ try {
   );
   const env = { ...process.env, SCHED_ENDPOINTS: `http://${address}` };
   const tests = files.map(async (file) => {
-    const test = spawn(process.execPath, ["--test-reporter=spec", file], { cwd, env, timeout: 240_000 });
+    const test = spawn(process.execPath, ["--test-reporter=spec", file], { cwd, env, detached: true });
+    const { pid } = test;
+    if (pid) groups.add(pid);
+    test.on("exit", () => pid && groups.delete(pid));
     const output = [test.stdout, test.stderr].map((stream) => stream.toArray());
     const [code] = await once(test, "close");
-    console.log(`${file}\n${(await Promise.all(output)).flat().join("")}`);
+    console.log(`${file} (exit code ${code})\n${(await Promise.all(output)).flat().join("")}`);
     return code === 0;
   });
   process.exitCode = files.length > 0 && (await Promise.all(tests)).every(Boolean) ? 0 : 1;

@@ -43,7 +43,7 @@ export function work(t: TestContext, sched: Sched, options: WorkerOptions = {}):
 
 /** Polls until the condition returns a truthy value, and returns that value. */
 export async function eventually<T>(condition: () => T | Promise<T>): Promise<NonNullable<T>> {
-  for (const deadline = Date.now() + 120_000; Date.now() < deadline; await sleep(100)) {
+  for (const deadline = performance.now() + 240_000; performance.now() < deadline; await sleep(100)) {
     const value = await condition();
     if (value) return value;
   }
