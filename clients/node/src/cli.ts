@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 import { pathToFileURL } from "node:url";
 import { parseArgs } from "node:util";
-import { Sched } from "./client.js";
+import type { Sched } from "./client.js";
 import { messageOf } from "./errors.js";
 import type { Duration } from "./validation.js";
 
@@ -44,7 +44,12 @@ if (values.help) {
 
 const [file, ...others] = positionals;
 if (!file || others.length > 0) exitWithUsage("Pass exactly one file.");
-const sched = Object.values(await import(pathToFileURL(file).href)).find((value) => value instanceof Sched);
+const exported = await import(pathToFileURL(file).href);
+
+// The exports of a CommonJS file are in `default`. A bundle has its own copy of the class, so instanceof would fail.
+const sched = Object.values<Sched | undefined>({ ...exported.default, ...exported }).find(
+  (value) => typeof value?.runWorker === "function",
+);
 if (!sched) exitWithUsage(`${file} exports no Sched object. Write: export const sched = new Sched();`);
 
 await orUsage(() =>

@@ -2,7 +2,7 @@ import { Batch } from "./batch.js";
 import { type DefinitionServices, JobDefinition } from "./definition.js";
 import { JobHandle } from "./handle.js";
 import type { Serialized } from "./json.js";
-import type { Logger } from "./logger.js";
+import { guarded, type Logger } from "./logger.js";
 import { type BatchOptions, batchOptions, type JobOptions } from "./options.js";
 import { ScheduleSet } from "./schedule-set.js";
 import { Submitter } from "./submitter.js";
@@ -61,6 +61,8 @@ export class Sched {
   readonly #queues = new Set<string>();
   readonly #schedules = new Map<string, WireScheduleSpec>();
   #hasStartedWorker = false;
+  // The queues of the last worker that took its queues from the job definitions.
+  #defaultQueues: string[] | undefined;
 
   constructor(options: SchedOptions = {}) {
     const { urls, token, namespace, name, timeout = 15_000, logger = console } = schedOptions(options, "options");
@@ -76,7 +78,7 @@ export class Sched {
       declareSchedule: (schedule) => this.#declare(schedule),
     };
     this.#name = name;
-    this.#logger = logger;
+    this.#logger = guarded(logger);
   }
 
   /**
@@ -99,6 +101,13 @@ export class Sched {
     if (this.#handlers.has(type)) throw new Error(`The job type '${type}' already has a handler. Use another type.`);
     this.#handlers.set(type, handler as Handler<unknown, unknown>);
     this.#queues.add(definition.queue);
+    if (this.#defaultQueues?.includes(definition.queue) === false) {
+      this.#logger.warn(
+        `The job type '${type}' was defined after the worker started, which does not poll its queue ` +
+          `'${definition.queue}'. Define all jobs first, or pass the worker option queues.`,
+      );
+    }
+
     return definition;
   }
 
@@ -148,6 +157,7 @@ export class Sched {
     const [transport, logger, name] = [this.#transport, this.#logger, this.#name];
     const schedules = name === undefined ? undefined : new ScheduleSet(transport, logger, name, this.#schedules);
     this.#hasStartedWorker = true;
+    if (!options.queues) this.#defaultQueues = settings.queues;
     return new Worker({ transport, logger, settings, handlers: this.#handlers }, schedules);
   }
 

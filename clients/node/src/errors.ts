@@ -1,10 +1,13 @@
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 import type { JobHandle, JobState } from "./handle.js";
 import { type Duration, duration } from "./validation.js";
 import type { WireError } from "./wire.js";
 
 const RESOURCE_EXHAUSTED = 8;
 export const UNAVAILABLE = 14;
+
+// Limits the depth and the number of an error's causes, which may form a cycle.
+const CAUSES_MAX = 4;
 
 /** The cluster rejected a request, or no node responded. docs/reference/errors.md explains each reason. */
 export class SchedError extends Error {
@@ -120,4 +123,21 @@ export function hasReason(error: unknown, ...reasons: string[]): error is SchedE
 
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : inspect(error);
+}
+
+/**
+ * Describes anything that a handler can throw, and never throws. An error's other properties are omitted, because
+ * those of an HTTP client's error include the request's credentials.
+ */
+export function describeError(error: unknown, depth = 0): string {
+  try {
+    if (!(error instanceof Error || types.isNativeError(error))) return inspect(error);
+    const { message, stack = "", cause } = error;
+    const own = stack !== "" && stack.includes(message) ? stack : `${error}\n${stack}`;
+    const causes = [...(cause === undefined ? [] : [cause]), ...(error instanceof AggregateError ? error.errors : [])];
+    const shown = depth < CAUSES_MAX ? causes.slice(0, CAUSES_MAX) : [];
+    return [own, ...shown.map((each) => describeError(each, depth + 1))].join("\nCaused by: ");
+  } catch {
+    return "The thrown value cannot be converted to text.";
+  }
 }

@@ -1,5 +1,5 @@
 // Payloads and results are stored as JSON text, so that every client reads the same value, including a bare string.
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 import { messageOf, ResultError } from "./errors.js";
 import type { WireLease, WireResult } from "./wire.js";
 
@@ -28,6 +28,40 @@ export function encodePayload(payload: unknown, contentType: unknown): Record<st
   return { payload: isText ? payload : JSON.stringify(payload, rejectChangedPayload), content_type: type };
 }
 
+/**
+ * Parses a poll response. The API embeds text and bytes that happen to be a JSON object or array. Such a payload is
+ * taken from the response's text, because parsing changes its spacing and rounds its large numbers.
+ */
+export function parsePollResponse(json: string): unknown {
+  const response: { jobs: WireLease[] } = JSON.parse(json);
+  let sources: string[] | undefined;
+  for (const [index, job] of response.jobs.entries()) {
+    if (typeof job.payload !== "object" || !job.content_type || isJson(job.content_type)) continue;
+    sources ??= embeddedPayloads(json);
+    job.payload = sources[index];
+  }
+
+  return response;
+}
+
+// Returns the text of each job's embedded payload, by the job's index. The jobs are objects at depth 3.
+function embeddedPayloads(json: string): string[] {
+  const sources: string[] = [];
+  let [depth, jobIndex, start, previous] = [0, -1, -1, ""];
+  for (const { 0: token, index = 0 } of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]/g)) {
+    if (token === "{" || token === "[") {
+      if (++depth === 3) jobIndex++;
+      if (depth === 4) start = previous === '"payload"' ? index : -1;
+    } else if ((token === "}" || token === "]") && depth-- === 4 && start >= 0) {
+      sources[jobIndex] = json.slice(start, index + 1);
+    }
+
+    previous = token;
+  }
+
+  return sources;
+}
+
 export function decodePayload({ payload, payload_base64: base64, content_type: type = "" }: WireLease): unknown {
   // The API returns text with control characters as base64, and bytes that happen to be text or JSON as such.
   if (base64 !== undefined) {
@@ -35,10 +69,7 @@ export function decodePayload({ payload, payload_base64: base64, content_type: t
     return isJson(type) ? JSON.parse(bytes.toString()) : type.startsWith("text/") ? bytes.toString() : bytes;
   }
 
-  if (type === "application/octet-stream") {
-    return Buffer.from(typeof payload === "object" ? JSON.stringify(payload) : `${payload ?? ""}`);
-  }
-
+  if (type === "application/octet-stream") return Buffer.from(`${payload ?? ""}`);
   return typeof payload === "string" && isJson(type) ? JSON.parse(payload) : payload;
 }
 
@@ -65,9 +96,9 @@ export function decodeResult(job: WireResult): unknown {
   return parseOr(result, bytes ?? result);
 }
 
-export function parseOr(json: string, fallback: unknown): unknown {
+export function parseOr(json: string, fallback: unknown, parse: (json: string) => unknown = JSON.parse): unknown {
   try {
-    return JSON.parse(json);
+    return parse(json);
   } catch {
     return fallback;
   }
@@ -77,17 +108,24 @@ function isJson(contentType: string): boolean {
   return /^application\/([^;]+\+)?json\b/i.test(contentType);
 }
 
-// A handler would receive a string where its payload type promises a Date.
+// A handler would receive a string where its payload type promises a Date, and a plain object for a Buffer.
 function rejectChangedPayload(this: Record<string, unknown>, key: string, value: unknown): unknown {
-  if (this[key] instanceof Date || typeof value === "function") throw notJson(key, this[key]);
+  const isChanged = types.isDate(this[key]) || ArrayBuffer.isView(this[key]);
+  if (isChanged || ["function", "symbol", "bigint"].includes(typeof value)) throw notJson(key, this[key]);
   return rejectLostValue(key, value);
 }
 
 // JSON.stringify would silently write {} or null for these values.
 function rejectLostValue(key: string, value: unknown): unknown {
-  const isLost = typeof value === "number" ? !Number.isFinite(value) : value instanceof Map || value instanceof Set;
-  if (isLost || value instanceof Promise) throw notJson(key, value);
+  if (typeof value === "number" ? !Number.isFinite(value) : hasHiddenContent(value)) throw notJson(key, value);
   return value;
+}
+
+// Built-in classes such as Map, Error, RegExp and Headers keep their content outside their enumerable properties.
+function hasHiddenContent(value: unknown): boolean {
+  if (typeof value !== "object" || value === null || Array.isArray(value)) return false;
+  if (Object.prototype.toString.call(value) === "[object Object]") return false;
+  return types.isNativeError(value) || types.isPromise(value) || Object.keys(value).length === 0;
 }
 
 function notJson(key: string, value: unknown): TypeError {

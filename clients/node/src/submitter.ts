@@ -23,6 +23,7 @@ const CAUSED_BY_ONE_JOB = [
 interface Submission {
   json: string;
   deadline: number;
+  failures: number;
   resolve(response: WireSubmitted): void;
   reject(error: unknown): void;
 }
@@ -53,16 +54,25 @@ export class Submitter {
   }
 
   #enqueue(json: string): Promise<WireSubmitted> {
-    if (!this.#isScheduled) {
-      this.#isScheduled = true;
-      setImmediate(() => {
-        this.#isScheduled = false;
-        while (this.#waiting.length > 0 && this.#senders < CONCURRENT_REQUESTS) void this.#sendWaiting();
-      });
-    }
-
+    this.#scheduleSending();
     const deadline = performance.now() + this.#transport.timeoutMs;
-    return new Promise((resolve, reject) => this.#waiting.push({ json, deadline, resolve, reject }));
+    return new Promise((resolve, reject) => this.#waiting.push({ json, deadline, failures: 0, resolve, reject }));
+  }
+
+  #scheduleSending(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      while (this.#waiting.length > 0 && this.#senders < CONCURRENT_REQUESTS) void this.#sendWaiting();
+    });
+  }
+
+  // The delay does not occupy a sender, so that the jobs of a full queue do not hold up those of other queues.
+  async #retryLater(submissions: Submission[]): Promise<void> {
+    await backOff(Math.min(...submissions.map((submission) => ++submission.failures)));
+    this.#waiting.push(...submissions);
+    this.#scheduleSending();
   }
 
   async #sendWaiting(): Promise<void> {
@@ -82,22 +92,19 @@ export class Submitter {
     return this.#waiting.splice(0, count);
   }
 
-  // Settles every submission, and never throws.
+  // Settles every submission or schedules its retry. Never throws.
   async #send(submissions: Submission[]): Promise<void> {
-    let unsettled = submissions;
     try {
-      for (let failures = 0; unsettled.length > 0; failures++) {
-        if (failures > 0) await backOff(failures);
-        unsettled = await this.#post(unsettled);
-      }
+      const unsettled = await this.#post(submissions);
+      if (unsettled.length > 0) void this.#retryLater(unsettled);
     } catch (error) {
-      if (unsettled.length > 1 && hasReason(error, ...CAUSED_BY_ONE_JOB)) {
+      if (submissions.length > 1 && hasReason(error, ...CAUSED_BY_ONE_JOB)) {
         // Halve the request until the invalid job is alone, so that it does not fail the jobs of other callers.
-        const half = unsettled.length >> 1;
-        await this.#send(unsettled.slice(0, half));
-        await this.#send(unsettled.slice(half));
+        const half = submissions.length >> 1;
+        await this.#send(submissions.slice(0, half));
+        await this.#send(submissions.slice(half));
       } else {
-        for (const submission of unsettled) submission.reject(error);
+        for (const submission of submissions) submission.reject(error);
       }
     }
   }
@@ -106,7 +113,7 @@ export class Submitter {
   async #post(submissions: Submission[]): Promise<Submission[]> {
     const { results } = await this.#transport.request<SubmitJobsResponse>("POST", "/v1/jobs:submit", {
       body: `{"jobs":[${submissions.map(({ json }) => json).join(",")}]}`,
-      retryMs: (submissions.at(-1)?.deadline ?? 0) - performance.now(),
+      retryMs: Math.max(...submissions.map(({ deadline }) => deadline)) - performance.now(),
     });
     return submissions.filter((submission, index) => {
       const result = results[index];

@@ -17,6 +17,7 @@ const STREAM_IDLE_MS = 60_000;
 const UNKNOWN = 2;
 const TRANSIENT_STATUSES = [429, 502, 503, 504];
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
+const UNTRUSTED = /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER_CERT/;
 
 export interface TransportSettings {
   urls: readonly string[];
@@ -34,6 +35,8 @@ export interface RequestOptions {
   waitMs?: number;
   /** False for a request that must not be repeated if it may have taken effect. */
   idempotent?: boolean;
+  /** Parses a successful response. Default: `JSON.parse`. */
+  parse?: (json: string) => unknown;
   signal?: AbortSignal | undefined;
 }
 
@@ -54,7 +57,7 @@ export class Transport {
   /** The request headers. The token file is read every time, so that the API token can be rotated. */
   headers(): Record<string, string> {
     const { SCHED_TOKEN, SCHED_TOKEN_FILE } = process.env;
-    const token = this.#token ?? (SCHED_TOKEN_FILE ? readFileSync(SCHED_TOKEN_FILE, "utf8").trim() : SCHED_TOKEN);
+    const token = (this.#token ?? (SCHED_TOKEN_FILE ? readFileSync(SCHED_TOKEN_FILE, "utf8") : SCHED_TOKEN))?.trim();
     const headers = { "content-type": "application/json", "sched-client": "schedclient-node" };
     return token ? { ...headers, authorization: `Bearer ${token}` } : headers;
   }
@@ -72,7 +75,7 @@ export class Transport {
           { method, headers, timeout: RESPONSE_MS + waitMs, signal },
           body,
         );
-        return (await read(endpoint, response)) as T;
+        return (await read(endpoint, response, options.parse)) as T;
       } catch (cause) {
         const error = this.#transientError(endpoint, cause, signal);
         if (performance.now() >= deadline || (!idempotent && mayHaveApplied(error))) throw error;
@@ -108,7 +111,10 @@ export class Transport {
     if (cause instanceof SchedError && !cause.transient) throw cause;
     this.endpoints.failOver(endpoint);
     if (cause instanceof SchedError) return cause;
-    const message = `${endpoint.url} is not responding (${codeOf(cause) ?? messageOf(cause)}).`;
+    const problem = codeOf(cause) ?? messageOf(cause);
+    const message = UNTRUSTED.test(problem)
+      ? `The certificate of ${endpoint.url} is not trusted (${problem}). Set NODE_EXTRA_CA_CERTS to the CA's file.`
+      : `${endpoint.url} is not responding (${problem}).`;
     return new SchedError({ code: UNAVAILABLE, message }, { cause });
   }
 
@@ -139,9 +145,11 @@ export async function backOff(failures: number, signal?: AbortSignal): Promise<v
   await sleep(delayMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
 
-async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unknown> {
+async function read(endpoint: Endpoint, response: IncomingMessage, parse?: RequestOptions["parse"]): Promise<unknown> {
   const status = response.statusCode ?? 0;
-  const json = parseOr(await text(response), undefined) as Partial<WireError> | undefined;
+  const json = parseOr(await text(response), undefined, status === 200 ? parse : undefined) as
+    | Partial<WireError>
+    | undefined;
   if (status === 200 && json) return json;
   if (typeof json?.code === "number" && json.message) throw new SchedError(json as WireError);
   throw new SchedError({

@@ -14,3 +14,4 @@ sched.job("until-signal", {}, (signal: string) => {
     console.log("waiting");
   });
 });
+sched.job("interrupt-twice", {}, () => [process.emit("SIGINT"), process.emit("SIGINT")]);

@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import type { WorkerOptions } from "schedclient";
 import { connect, Program } from "./support.js";
@@ -29,18 +32,23 @@ describe("worker process", { concurrency: true }, () => {
   it("an event loop that stays blocked after a run timeout kills the process", async (t) => {
     const { sched, worker } = await start(t, script("runWorker", { sessionTtl: "10s" }));
 
-    await sched.job<number>("block", { runTimeout: "3s" }).submit(600_000);
+    await sched.job<number>("block", { runTimeout: "3s", retry: { maxAttempts: 1_000, delays: [1] } }).submit(600_000);
 
     assert.equal(await worker.exit, "SIGKILL");
   });
 
   for (const method of ["runWorker", "startWorker"] as const) {
     it(`with ${method}, the limit of lost slots exits with code 1`, async (t) => {
-      const { sched, worker } = await start(t, script(method, { stopGrace: 10, maxLostSlots: 1 }));
+      const { sched, worker } = await start(
+        t,
+        script(method, { stopGrace: 10, maxLostSlots: 1, heartbeatInterval: 100 }),
+      );
 
-      const handle = await sched.job("hang", { runTimeout: "10s", retry: { maxAttempts: 1 } }).submit();
+      const handle = await sched.job("hang").submit();
+      await worker.prints("hanging");
+      await handle.cancel();
 
-      assert.deepEqual([await worker.exit, (await handle.get()).state], [1, "DEAD"]);
+      assert.deepEqual([await worker.exit, (await handle.get()).state], [1, "CANCELLED"]);
     });
   }
 
@@ -66,6 +74,22 @@ describe("worker process", { concurrency: true }, () => {
     worker.process.kill("SIGINT");
 
     assert.ok([130, 143].includes((await worker.exit) as number));
+  });
+
+  it("a signal that npx forwards does not count as a second signal", async (t) => {
+    const { sched, worker } = await start(t, CLI);
+
+    const handle = await sched.job("interrupt-twice").submit();
+
+    assert.deepEqual([await worker.exit, (await handle.get()).state], [0, "SUCCEEDED"]);
+  });
+
+  it("the file can be CommonJS, with its own copy of the package", async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), "sched-node-"));
+    t.after(() => rmSync(directory, { recursive: true }));
+    writeFileSync(join(directory, "app.cjs"), "Object.assign(exports, { app: { runWorker: () => process.exit(7) } });");
+
+    assert.equal(await new Program(t, [process.execPath, "dist/cli.js", join(directory, "app.cjs")]).exit, 7);
   });
 
   it("invalid arguments exit with code 2", async (t) => {

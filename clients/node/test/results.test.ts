@@ -30,6 +30,19 @@ describe("results", { concurrency: 4 }, () => {
     assert.deepEqual(await (await job.handle("raw")).result(), { a: 1 });
   });
 
+  it("text and bytes that look like JSON reach the handler unchanged", async (t) => {
+    const { sched } = await connect();
+    const job = sched.job("t", { headers: { payload: "}" } }, (payload: unknown) => `${payload}`);
+    const texts = ['{ "payload": [1.0, "]\\"\\\\"], "id": 12345678901234567890 }', "payload", "[ ]", ' {"a": 1}\n'];
+    const asBytes = await job.submitMany(texts.map((text) => Buffer.from(text)));
+    const asText = await job.submitMany(texts, { contentType: "text/plain" });
+    work(t, sched, { concurrency: 8 });
+
+    const results = await Promise.all([...asBytes, ...asText].map((handle) => handle.result()));
+
+    assert.deepEqual(results, [...texts, ...texts]);
+  });
+
   it("payloads and results are UTF-8 without escapes", async (t) => {
     const { sched } = await connect();
     const cut = sched.job("cut", {}, (name: string) => ({ name: name.slice(0, 2_000) }));
@@ -42,7 +55,7 @@ describe("results", { concurrency: 4 }, () => {
     const { sched } = await connect();
     const cycle: Json = {};
     cycle.cycle = cycle;
-    const values = [12n, cycle, new Map(), "x".repeat(5_000), "x".repeat(10_000_000)];
+    const values = [12n, cycle, new Map(), { error: new Error("e") }, "x".repeat(5_000), "x".repeat(10_000_000)];
     const job = sched.job("t", {}, (index: number) => values[index]);
     work(t, sched);
 

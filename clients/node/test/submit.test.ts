@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { json } from "node:stream/consumers";
 import { it } from "node:test";
 import { Sched, SchedError, SubmitManyError } from "schedclient";
-import { connect, freePort, type Json, NODE_URL, proxy } from "./support.js";
+import { connect, eventually, freePort, type Json, NODE_URL, proxy } from "./support.js";
 
 it("a repeated ID or unique key returns a duplicate handle", async () => {
   const job = (await connect()).sched.job<number>("t");
@@ -71,11 +71,40 @@ it("a lost response or an unknown commit creates no second job", async (t) => {
   assert.deepEqual(new Set((await list()).map(({ id }: Json) => id)), new Set(handles.map(({ id }) => id)));
 });
 
+it("jobs that wait for a quota do not hold up other jobs", async (t) => {
+  const rejected = new Set<string>();
+  let isFull = true;
+  const url = await proxy(t, ({ body, response }) => {
+    const results = body.jobs.map(({ id, queue }: Json) => {
+      if (queue !== "full" || !isFull) return { submitted: { id, state: "READY" } };
+      rejected.add(id);
+      return { error: { code: 8, reason: "QUOTA_EXCEEDED", message: "Full." } };
+    });
+    response.end(JSON.stringify({ results }));
+  });
+  const sched = new Sched({ urls: [url], timeout: "1h" });
+  const waiting: Promise<unknown>[] = [];
+  while (waiting.length < 5) {
+    waiting.push(sched.job("t", { queue: "full" }).submit());
+    await eventually(() => rejected.size === waiting.length);
+  }
+
+  await sched.job("t").submit();
+
+  isFull = false;
+  await Promise.all(waiting);
+});
+
 it("requests fail over from nodes that are down, unavailable or frozen", async (t) => {
   const down = `http://127.0.0.1:${await freePort()}`;
   const unavailable = await proxy(t, ({ response }) => response.writeHead(503).end());
-  const frozen = await proxy(t, () => {});
-  const { sched, client } = await connect({ urls: [down, unavailable, frozen, NODE_URL], timeout: "14s" });
+
+  // Interim responses prevent the request's own timeout, so only the health check can end it.
+  const frozen = await proxy(t, ({ response }) => {
+    const timer = setInterval(() => response.writeProcessing(), 500);
+    response.on("close", () => clearInterval(timer));
+  });
+  const { sched, client } = await connect({ urls: [down, unavailable, frozen, NODE_URL], timeout: "3m" });
 
   await sched.job("t").submit();
 
@@ -102,14 +131,16 @@ it("the token file is read for each request, and redirects are not followed", as
     await assert.rejects(sched.call("GET", "/v1/queues"), SchedError);
   }
 
-  assert.deepEqual(tokens, ["Bearer old", "Bearer new"]);
+  await assert.rejects(new Sched({ urls: [url], token: "given\n" }).call("GET", "/v1/queues"), SchedError);
+  assert.deepEqual(tokens, ["Bearer old", "Bearer new", "Bearer given"]);
 });
 
 it("a payload that JSON would change is rejected", async () => {
   const { sched, list } = await connect();
   const job = sched.job<unknown>("t");
 
-  for (const value of [new Date(), 12n, new Map(), new Set(), Number.NaN, () => 1, Promise.resolve()]) {
+  const builtIns = [new Date(), new Map(), new Set(), new Error("e"), /a/, new Headers(), new ArrayBuffer(1)];
+  for (const value of [...builtIns, 12n, Number.NaN, Symbol(), () => 1, Promise.resolve(), [Buffer.of(1)]]) {
     await assert.rejects(job.submit({ value }), TypeError);
     await assert.rejects(job.submitMany([1, value]), TypeError);
   }

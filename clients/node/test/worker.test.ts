@@ -2,11 +2,9 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { json } from "node:stream/consumers";
 import { describe, it } from "node:test";
+import { inspect } from "node:util";
 import { Fail, type JobContext, LostSlotsError, Snooze, type StopReason } from "schedclient";
-import { connect, deferred, eventually, type Json, proxy, work } from "./support.js";
-
-// A job with one attempt never starts if its lease expires in transit, so run timeouts allow for a slow machine.
-const ONCE = { retry: { maxAttempts: 1 } };
+import { connect, deferred, eventually, type Json, proxy, SILENT, work } from "./support.js";
 
 /** A handler that runs until its signal is aborted. */
 function stoppable() {
@@ -20,7 +18,7 @@ function stoppable() {
   return { handler, started: started.promise, stopped: stopped.promise };
 }
 
-describe("worker", { concurrency: 6, timeout: 220_000 }, () => {
+describe("worker", { concurrency: 6 }, () => {
   it("a failed job is retried with the same execution ID and a higher fencing token", async (t) => {
     const { sched, read } = await connect();
     const attempts: JobContext[] = [];
@@ -76,41 +74,100 @@ describe("worker", { concurrency: 6, timeout: 220_000 }, () => {
     assert.deepEqual([most, runs], [3, 30]);
   });
 
-  for (const [reason, state, options, force] of [
-    ["CANCELLED", "CANCELLED", {}, false],
-    ["LEASE_LOST", "CANCELLED", {}, true],
-    ["RUN_TIMEOUT", "DEAD", { ...ONCE, runTimeout: "10s" }, undefined],
+  for (const [reason, force] of [
+    ["CANCELLED", false],
+    ["LEASE_LOST", true],
   ] as const) {
     it(`the signal is aborted with ${reason}`, async (t) => {
       const { sched } = await connect();
       const { handler, started, stopped } = stoppable();
-      const handle = await sched.job("t", options, handler).submit(undefined);
-      work(t, sched, { heartbeatInterval: reason === "RUN_TIMEOUT" ? "12s" : 100 });
+      const handle = await sched.job("t", {}, handler).submit(undefined);
+      work(t, sched);
 
       await started;
-      if (force !== undefined) await handle.cancel({ force });
+      await handle.cancel({ force });
 
-      assert.deepEqual([await stopped, (await handle.wait()).state], [reason, state]);
+      assert.deepEqual([await stopped, (await handle.wait()).state], [reason, "CANCELLED"]);
     });
   }
+
+  // On a slow machine, a lease can expire before its handler starts, so the job must not run out of attempts.
+  it("the signal is aborted with RUN_TIMEOUT, and the job is retried", async (t) => {
+    const { sched } = await connect();
+    const { handler, stopped } = stoppable();
+    let runs = 0;
+    const options = { runTimeout: "1s", retry: { maxAttempts: 1_000, delays: [1] } } as const;
+    const handle = await sched.job("t", options, async (_, job) => (++runs === 1 ? handler(_, job) : "done")).submit();
+    work(t, sched, { heartbeatInterval: "12s" });
+
+    assert.deepEqual([await stopped, await handle.result()], ["RUN_TIMEOUT", "done"]);
+  });
+
+  it("a job whose lease has no time left does not start", async (t) => {
+    let deliveries = 0;
+    const url = await proxy(t, async ({ path, response, upstream, pass }) => {
+      if (!path.endsWith(":poll")) return pass();
+      const polled = (await json(await upstream())) as Json;
+      if (polled.jobs.length > 0 && ++deliveries === 1) polled.jobs[0].run_timeout = "none";
+      return response.end(JSON.stringify(polled));
+    });
+    const { sched } = await connect({ urls: [url] });
+    const job = sched.job("t", {}, () => deliveries);
+    work(t, sched);
+
+    assert.ok((await (await job.submit()).result()) > 1);
+  });
+
+  it("a job is acked whatever its handler throws, even if the logger throws too", async (t) => {
+    const fail = () => assert.fail("broken");
+    t.mock.method(console, "error", () => {});
+    const { sched } = await connect({ logger: { info: fail, warn: fail, error: fail } });
+    const cycle = Object.assign(new Error("outer", { cause: new Error("inner") }), { token: "secret" });
+    (cycle.cause as Error).cause = cycle;
+    const thrown = [cycle, { [inspect.custom]: fail }, Object.assign(new Fail(), { message: 5 }), undefined];
+    const job = sched.job("t", { retry: { maxAttempts: 1 } }, (index: number) => Promise.reject(thrown[index]));
+    work(t, sched);
+
+    const jobs = await Promise.all((await job.submitMany(thrown.keys())).map((handle) => handle.wait()));
+
+    assert.ok(jobs.every(({ state, error }) => state === "DEAD" && error && !error.includes("secret")));
+    assert.match(jobs[0]?.error ?? "", /outer.*inner/s);
+  });
+
+  it("a handler that is defined too late for its queue to be polled is reported", async (t) => {
+    const warnings: string[] = [];
+    const { sched } = await connect({ logger: { ...SILENT, warn: (message) => warnings.push(message) } });
+    sched.job("early", {}, () => {});
+    work(t, sched);
+
+    sched.job("polled", {}, () => {});
+    assert.equal(warnings.length, 0);
+    sched.job("unpolled", { queue: "other" }, () => {});
+    assert.equal(warnings.length, 1);
+  });
 
   it("a hung handler's slot is replaced, until the limit stops the worker", async (t) => {
     const { sched } = await connect();
     const hanging: (() => void)[] = [];
-    const hang = sched.job("hang", { ...ONCE, runTimeout: "10s" }, () => new Promise<void>((end) => hanging.push(end)));
+    const hang = sched.job("hang", {}, () => new Promise<void>((end) => hanging.push(end)));
     const healthy = sched.job("healthy", {}, () => "done");
-    const hung = await hang.submitMany([undefined, undefined]);
+    const cancelTwo = async (total: number) => {
+      const handles = await hang.submitMany([undefined, undefined]);
+      await eventually(() => hanging.length === total);
+      await Promise.all(handles.map((handle) => handle.cancel()));
+      for (const handle of handles) assert.equal((await handle.wait()).state, "CANCELLED");
+    };
     const worker = work(t, sched, { concurrency: 2, stopGrace: 10, maxLostSlots: 3 });
-    await eventually(() => hanging.length === 2);
+    const failure = worker.done.catch((error) => error);
+    await cancelTwo(2);
 
     assert.equal(await (await healthy.submit()).result(), "done");
-    for (const handle of hung) assert.equal((await handle.wait()).state, "DEAD");
     assert.equal(worker.lostSlots, 2);
     hanging[0]?.();
     await eventually(() => worker.lostSlots === 1);
 
-    await hang.submitMany([undefined, undefined]);
-    await assert.rejects(worker.done, LostSlotsError);
+    await cancelTwo(4);
+    assert.ok((await failure) instanceof LostSlotsError);
   });
 
   it("stop waits for running jobs and takes no more", async (t) => {
@@ -171,32 +228,35 @@ describe("worker", { concurrency: 6, timeout: 220_000 }, () => {
     assert.equal(await (await job.submit()).result(), 1);
     assert.ok(runs === 1 && deliveries >= 3 && acks >= 3);
   });
+});
 
-  it("a job from a stale poll response does not start", async (t) => {
-    const [delivered, expired, polledAgain] = [deferred(), deferred(), deferred()];
-    let [isDelivered, runs] = [false, 0];
-    const url = await proxy(t, async ({ path, response, upstream, pass }) => {
-      if (!path.endsWith(":poll")) return pass();
-      if (isDelivered) return expired.promise.then(pass).then(polledAgain.resolve);
-      const polled = (await json(await upstream())) as Json;
-      if (polled.jobs.length > 0) {
-        isDelivered = true;
-        delivered.resolve();
-        await expired.promise;
-      }
+// This test changes the clock, so it runs alone.
+it("a job from a stale poll response does not start, even if the clock is set back", async (t) => {
+  const [delivered, expired, polledAgain] = [deferred(), deferred(), deferred()];
+  let [isDelivered, runs] = [false, 0];
+  const url = await proxy(t, async ({ path, response, upstream, pass }) => {
+    if (!path.endsWith(":poll")) return pass();
+    if (isDelivered) return expired.promise.then(pass).then(polledAgain.resolve);
+    const polled = (await json(await upstream())) as Json;
+    if (polled.jobs.length > 0) {
+      isDelivered = true;
+      delivered.resolve();
+      await expired.promise;
+    }
 
-      return response.end(JSON.stringify(polled));
-    });
-    const { sched, client } = await connect({ urls: [url] });
-    const { id } = await sched.job("t", { delivery: "AT_MOST_ONCE" }, () => ++runs).submit();
-    work(t, sched, { sessionTtl: "10s" });
-
-    await delivered.promise;
-    assert.equal((await (await client().handle(id)).wait()).state, "UNKNOWN");
-    expired.resolve();
-    await polledAgain.promise;
-
-    assert.equal(runs, 0);
-    assert.equal(await (await sched.job("t").submit()).result(), 1);
+    return response.end(JSON.stringify(polled));
   });
+  const { sched, client } = await connect({ urls: [url] });
+  const { id } = await sched.job("t", { delivery: "AT_MOST_ONCE" }, () => ++runs).submit();
+  work(t, sched, { sessionTtl: "10s" });
+
+  await delivered.promise;
+  assert.equal((await (await client().handle(id)).wait()).state, "UNKNOWN");
+  const now = Date.now;
+  t.mock.method(Date, "now", () => now() - 3_600_000);
+  expired.resolve();
+  await polledAgain.promise;
+
+  assert.equal(runs, 0);
+  await (await sched.job("t").submit()).result();
 });

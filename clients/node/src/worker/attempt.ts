@@ -1,5 +1,5 @@
-import { format, inspect } from "node:util";
-import { Fail, JobAbortedError, JobFailedError, messageOf, Snooze, type StopReason } from "../errors.js";
+import { format } from "node:util";
+import { describeError, Fail, JobAbortedError, JobFailedError, messageOf, Snooze, type StopReason } from "../errors.js";
 import type { JobState } from "../handle.js";
 import { decodePayload, decodeResult, encodeResult } from "../json.js";
 import { traceRun } from "../tracing.js";
@@ -92,9 +92,12 @@ export class Attempt {
       return { success: result && truncate(result) };
     } catch (error) {
       if (error instanceof Snooze) return { snooze: error.delay };
-      if (error instanceof Fail) return { fail: truncate(error.message || "The handler threw Fail.") };
+      if (error instanceof Fail) {
+        return { fail: truncate((typeof error.message === "string" && error.message) || describeError(error)) };
+      }
+
       const isAbort = signal.aborted && error instanceof Error && error.name === "AbortError";
-      const description = isAbort ? messageOf(signal.reason) : inspect(error);
+      const description = isAbort ? messageOf(signal.reason) : describeError(error);
       this.#services.logger.warn(`Attempt ${this.#job.attempt} of job '${this.#job.id}' failed: ${description}`);
       return { retry: truncate(description) };
     }

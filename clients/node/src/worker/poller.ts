@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf, type StopReason } from "../errors.js";
+import { parsePollResponse } from "../json.js";
 import type { WireAck, WireLease } from "../wire.js";
 import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
 
@@ -44,11 +45,10 @@ export class Poller {
       }
 
       try {
-        // The wall clock also advances while the machine is suspended.
-        const sentAt = Date.now();
+        const age = stopwatch();
         const { jobs, stop } = await this.#poll();
         if (stop) onDrain();
-        hasUnstartedJobs = jobs.filter((job) => !this.#tryStart(job, sentAt)).length > 0;
+        hasUnstartedJobs = jobs.filter((job) => !this.#tryStart(job, age())).length > 0;
       } catch (error) {
         hasUnstartedJobs = false;
         this.#services.logger.error(`Cannot poll queue '${this.#queue}': ${messageOf(error)}`);
@@ -77,15 +77,16 @@ export class Poller {
       held_leases: [...this.#running.keys()],
     };
     const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
-    return transport.request("POST", path, { body, waitMs: WAIT_MS, retryMs: RETRY_MS });
+    return transport.request("POST", path, { body, waitMs: WAIT_MS, retryMs: RETRY_MS, parse: parsePollResponse });
   }
 
   // A response permits a start only while it is fresh. If the process was blocked in the meantime, the job may already
   // run elsewhere. The next poll redelivers it if this session still holds its lease.
-  #tryStart(job: WireLease, sentAt: number): boolean {
+  #tryStart(job: WireLease, ageMs: number): boolean {
     const { sessionTtlMs, concurrency } = this.#services.settings;
     if (this.#running.has(job.lease)) return true;
-    const isStale = Date.now() - sentAt > Math.min(sessionTtlMs / 2, WAIT_MS + runTimeoutMs(job));
+    const timeoutMs = runTimeoutMs(job);
+    const isStale = timeoutMs === 0 || ageMs > Math.min(sessionTtlMs / 2, WAIT_MS + timeoutMs);
     if (isStale || this.#running.size >= concurrency) return false;
 
     const attempt = new Attempt(this.#services, this.#queue, job);
@@ -110,4 +111,10 @@ export class Poller {
       this.#onSlotFreed = resolve;
     });
   }
+}
+
+// The wall clock can be set back, and the monotonic clock stops while the machine is suspended.
+function stopwatch(): () => number {
+  const [wall, monotonic] = [Date.now(), performance.now()];
+  return () => Math.max(Date.now() - wall, performance.now() - monotonic);
 }

@@ -1,23 +1,26 @@
 import { constants } from "node:os";
-import { inspect } from "node:util";
-import { messageOf } from "../errors.js";
+import { describeError, messageOf } from "../errors.js";
 import type { Logger } from "../logger.js";
 import type { Worker } from "./worker.js";
 
+// npx and npm forward Ctrl-C to a process that has also received it from the terminal.
+const REPEATED_SIGNAL_MS = 1_000;
+
 /** Ties the process to a worker. It exits explicitly, because hung handlers would keep it alive. */
 export async function runAsProcess(worker: Worker, logger: Logger): Promise<never> {
-  let isStopping = false;
+  let first: { signal: string; at: number } | undefined;
   for (const signal of ["SIGINT", "SIGTERM"] as const) {
     process.on(signal, () => {
-      if (isStopping) process.exit(128 + constants.signals[signal]);
-      isStopping = true;
+      if (first?.signal === signal && performance.now() - first.at < REPEATED_SIGNAL_MS) return;
+      if (first) process.exit(128 + constants.signals[signal]);
+      first = { signal, at: performance.now() };
       logger.info("Waiting for running jobs to finish. Press Ctrl-C again to exit immediately.");
       void worker.stop();
     });
   }
 
   // Otherwise an unhandled rejection in one handler would crash the worker and all its other jobs.
-  process.on("unhandledRejection", (error) => logger.error(`Unhandled promise rejection: ${inspect(error)}`));
+  process.on("unhandledRejection", (error) => logger.error(`Unhandled promise rejection: ${describeError(error)}`));
   logger.info("Polling for jobs. Press Ctrl-C to stop.");
   try {
     await worker.done;
