@@ -6,8 +6,7 @@ using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace Sched.EntityFrameworkCore;
 
-// EF Core has no public hook for Clear. Without one, a job would be saved for an entity that was discarded.
-#pragma warning disable EF1001
+#pragma warning disable EF1001 // Clear has no public hook. Without one, a discarded entity's job would be saved.
 
 /// <summary>Creates a change tracker that treats the pending operations like added entities.</summary>
 internal sealed class OutboxChangeTrackerFactory(
