@@ -1,9 +1,11 @@
 """The tests share one development node. The environment variable SCHEDD has the path of its program."""
 
 import os
+import ssl
 import subprocess
 import uuid
 from collections.abc import AsyncIterator, Iterator
+from pathlib import Path
 
 import pytest
 
@@ -44,4 +46,24 @@ def name() -> str:
 @pytest.fixture
 async def proxy(url: str) -> AsyncIterator[Proxy]:
     async with Proxy(url) as proxy:
+        yield proxy
+
+
+@pytest.fixture
+def tls(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ssl.SSLContext:
+    """A server's context with a self-signed certificate, which SCHED_CA_FILE names."""
+    command = (
+        "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out ca.pem "
+        "-subj /CN=test -addext subjectAltName=IP:127.0.0.1"
+    )
+    subprocess.run(command.split(), cwd=tmp_path, check=True, capture_output=True)
+    monkeypatch.setenv("SCHED_CA_FILE", str(tmp_path / "ca.pem"))
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(tmp_path / "ca.pem", tmp_path / "key.pem")
+    return context
+
+
+@pytest.fixture
+async def tls_proxy(url: str, tls: ssl.SSLContext) -> AsyncIterator[Proxy]:
+    async with Proxy(url, tls) as proxy:
         yield proxy

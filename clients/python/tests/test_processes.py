@@ -82,14 +82,14 @@ async def test_a_worker_without_usable_slots_exits(
     assert (await handle.get()).state is JobState.CANCELLED
 
 
-async def test_heartbeats_continue_while_a_handler_holds_the_gil(proxy: Proxy, name: str, app: Path) -> None:
+async def test_heartbeats_continue_while_a_handler_holds_the_gil(tls_proxy: Proxy, name: str, app: Path) -> None:
     (app / "app.py").write_text(f"{APP}\nsettings.SESSION_TTL_SECONDS = 10")
-    handle = await AsyncSched(proxy.url).submit("hold_gil", queue=name)
+    handle = await AsyncSched(tls_proxy.url).submit("hold_gil", queue=name)
 
     async def heartbeats() -> int:
-        return sum("heartbeat" in request.body for request in proxy.requests)
+        return sum("heartbeat" in request.body for request in tls_proxy.requests)
 
-    async with python(proxy.url, app, *WORK, "--queue", name, "--heartbeat-interval", "15") as worker:
+    async with python(tls_proxy.url, app, *WORK, "--queue", name, "--heartbeat-interval", "15") as worker:
         await read_until(worker, "started")
         before = await heartbeats()
         await eventually(heartbeats, lambda count: count > before)

@@ -12,7 +12,7 @@ import pytest
 
 from schedclient import AsyncJobHandle, AsyncSched, JobState, Sched, SchedError, SubmitManyError, _transport
 
-from .support import Proxy, free_port, list_jobs
+from .support import Fault, Proxy, Request, eventually, free_port, list_jobs
 
 
 async def test_a_repeated_id_is_a_duplicate(sched: AsyncSched, name: str) -> None:
@@ -98,6 +98,27 @@ async def test_a_cancelled_caller_does_not_affect_the_others(sched: AsyncSched, 
     assert [isinstance(result, AsyncJobHandle) for result in results] == [n != 5 for n in range(10)]
 
 
+async def test_a_cancelled_submission_is_not_retried(proxy: Proxy, name: str) -> None:
+    sched = AsyncSched(proxy.url)
+    stale = asyncio.create_task(sched.set(name, sched.prepare("t", "stale", queue=name)))
+    other = asyncio.create_task(sched.submit("t", "other", queue=name))
+    is_failing = True
+
+    def fault(request: Request) -> Fault | None:
+        nonlocal is_failing
+        if is_failing and "stale" in str(request.body):
+            is_failing = False
+            stale.cancel()
+            return "lose request"
+        return None
+
+    proxy.fault = fault
+    await asyncio.wait([stale, other])
+    await eventually(lambda: asyncio.to_thread(lambda: not sched._core.submitter._requests))
+
+    assert [job["id"] for job in await list_jobs(sched, queue=name)] == [other.result().id]
+
+
 def test_a_client_outlives_its_event_loop(sched: AsyncSched) -> None:
     assert asyncio.run(sched.submit("t")).id != asyncio.run(sched.submit("t")).id
 
@@ -129,6 +150,24 @@ async def test_a_rotated_token_file_is_read_again(
         await sched.submit("t")
 
     assert [request.authorization for request in proxy.requests] == ["Bearer first", "Bearer second"]
+
+
+async def test_a_line_break_after_a_token_is_ignored(proxy: Proxy) -> None:
+    await AsyncSched(proxy.url, token="secret\n").submit("t")
+
+    assert proxy.requests[0].authorization == "Bearer secret"
+
+
+async def test_a_certificate_is_trusted_only_through_the_ca_file(
+    tls_proxy: Proxy, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    await AsyncSched(tls_proxy.url).submit("t")
+
+    for ca_file in ("", "missing.pem"):
+        monkeypatch.setenv("SCHED_CA_FILE", ca_file)
+        with pytest.raises(SchedError, match="SCHED_CA_FILE"):
+            await AsyncSched(tls_proxy.url, timeout=0).submit("t")
+    assert len(tls_proxy.requests) == 1
 
 
 async def test_the_namespace_applies_to_every_request(sched: AsyncSched, url: str, name: str) -> None:

@@ -7,6 +7,7 @@ from datetime import UTC, datetime
 from decimal import Decimal
 from typing import Any, assert_type
 
+import pydantic
 import pytest
 
 from schedclient import AsyncJobHandle, AsyncSched, JobHandle, JobState, ResultError, Sched, current_job
@@ -73,6 +74,26 @@ async def test_a_job_succeeds_once_even_if_its_result_cannot_be_stored(sched: As
                 await handle.result()
             assert (handle.state, (await handle.get()).attempts) == (JobState.SUCCEEDED, 1)
         assert await (await odd.submit(-1)).result() is None
+
+
+class Login(pydantic.BaseModel, extra="forbid"):
+    user: str
+    password: pydantic.SecretStr | None = None
+
+    @pydantic.computed_field
+    def upper(self) -> str:
+        return self.user.upper()
+
+
+async def test_a_model_arrives_unchanged_or_is_rejected(sched: AsyncSched, name: str) -> None:
+    @sched.job(queue=name, retry={"max_attempts": 1})
+    def echo(logins: list[Login]) -> list[Login]:
+        return logins
+
+    async with sched.worker():
+        assert await (await echo.submit([Login(user="*" * 10)])).result() == [Login(user="*" * 10)]
+    with pytest.raises(TypeError):
+        echo.prepare([Login(user="anna", password=pydantic.SecretStr("hunter2"))])
 
 
 async def test_a_continuation_reads_its_parents_whole_result(sched: AsyncSched, name: str) -> None:

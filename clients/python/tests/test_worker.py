@@ -94,6 +94,39 @@ async def test_exceptions_retry_fail_or_snooze(sched: AsyncSched, name: str) -> 
     assert ("KeyError" in trace, "in flaky" in trace, "execution.py" in trace) == (True, True, False)
 
 
+async def test_fail_keeps_its_meaning_in_a_task_group(sched: AsyncSched, name: str) -> None:
+    async def step(error: Exception) -> None:
+        raise error
+
+    @sched.job(queue=name, retry={"max_attempts": 3, "delays": ["1ms"]})
+    async def fan_out() -> None:
+        async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(step(Fail("for good")))
+            tasks.create_task(step(KeyError() if current_job().attempt == 1 else Fail("also")))
+
+    async with sched.worker():
+        job = await (await fan_out.submit()).wait()
+
+    assert (job.state, job.attempts, job.error) == (JobState.DEAD, 2, "for good")
+
+
+async def test_a_base_exception_ends_only_its_job(sched: AsyncSched, name: str) -> None:
+    errors = [SystemExit(3), KeyboardInterrupt(), asyncio.CancelledError(), GeneratorExit()]
+
+    def function(n: int) -> None:
+        raise errors[n]
+
+    async def coroutine(n: int) -> None:
+        raise errors[n]
+
+    handlers: dict[str, Any] = {"function": function, "coroutine": coroutine, "hidden": lambda n: coroutine(n)}
+    jobs = [sched.job(name=key, queue=name, retry={"max_attempts": 1})(each) for key, each in handlers.items()]
+    async with sched.worker():
+        for job in jobs:
+            for n, error in enumerate(errors):
+                assert type(error).__name__ in (await (await job.submit(n)).wait()).error
+
+
 async def test_a_job_without_a_handler_is_returned(sched: AsyncSched, name: str) -> None:
     handle = await sched.submit("unknown", queue=name)
 

@@ -18,8 +18,8 @@ def main() -> None:
     work.add_argument("--slots", type=int, metavar="N", help="concurrent jobs per queue (default: 4)")
     work.add_argument("--queue", dest="queues", action="append", metavar="NAME", help="only this queue; repeatable")
     for flag, description in (
-        ("--shutdown-timeout", "how long a shutdown waits before it cancels handlers (default: no limit)"),
-        ("--stop-grace", "how long a cancelled handler has to return (default: 10)"),
+        ("--shutdown-timeout", "how long a shutdown waits before it cancels handlers (default: 20)"),
+        ("--stop-grace", "how long a cancelled handler has to return (default: 5)"),
         ("--heartbeat-interval", "how often a running job checks for cancellation (default: 5)"),
     ):
         work.add_argument(flag, type=float, metavar="SECONDS", help=description)

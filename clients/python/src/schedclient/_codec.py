@@ -24,6 +24,9 @@ BYTES_TYPE = "application/octet-stream"
 # The start of the text that is stored in place of a result that cannot be stored.
 UNSTORED_RESULT = "The handler's result could not be stored: "
 
+# Pydantic writes this in place of a secret.
+_SECRET_MASK = "**********"
+
 
 def _reject(value: object) -> typing.NoReturn:
     raise TypeError(f"A {type(value).__name__} is not JSON. Annotate the parameter or result with its type.")
@@ -51,7 +54,7 @@ def escape_surrogates(text: str) -> str:
 
 
 def to_json(value: object) -> str:
-    """Encodes a payload or result. A value that a handler would not receive unchanged is rejected."""
+    """Encodes a payload or result. Tuples become lists, and keys become strings. Other types are rejected."""
     return escape_surrogates(_VALUES.encode(value))
 
 
@@ -117,9 +120,12 @@ class ValueCodec:
         if self._adapter is None:
             return value
         try:
-            return self._adapter.dump_python(value, mode="json", by_alias=True, warnings="error")
+            dumped = self._adapter.dump_python(value, mode="json", by_alias=True, round_trip=True, warnings="error")
         except ValueError as error:
             raise TypeError(f"{self._label} does not match its annotation: {error}") from None
+        if _SECRET_MASK in str(dumped) and _has_secret(self._adapter.dump_python(value)):
+            raise TypeError(f"{self._label} has a secret, which would be stored as asterisks. Pass a reference to it.")
+        return dumped
 
     def load(self, value: Any) -> Any:
         if self._adapter is None:
@@ -130,6 +136,14 @@ class ValueCodec:
             return self._adapter.validate_json(to_json(value))
         except ValueError as error:
             raise TypeError(f"{self._label} does not match its annotation: {error}") from None
+
+
+def _has_secret(value: object) -> bool:
+    if isinstance(value, dict):
+        return _has_secret(list(value.items()))
+    if isinstance(value, list | tuple | set | frozenset):
+        return any(map(_has_secret, value))
+    return isinstance(value, pydantic.Secret | pydantic.SecretStr | pydantic.SecretBytes)
 
 
 UNTYPED = ValueCodec("The value")

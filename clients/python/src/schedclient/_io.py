@@ -9,9 +9,10 @@ import atexit
 import contextvars
 import ctypes
 import os
+import sys
 import threading
-from collections.abc import AsyncGenerator, AsyncIterator, Coroutine, Iterator
-from concurrent.futures import Future
+from collections.abc import AsyncGenerator, AsyncIterator, Callable, Coroutine, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any, TypeVar
 
 import aiohttp
@@ -22,11 +23,25 @@ T = TypeVar("T")
 _READ_BUFFER_BYTES = 1 << 20
 
 
+class _ResolverPool(ThreadPoolExecutor):
+    """Resolves host names. A plain pool rejects calls once the main thread has ended, although others may still run."""
+
+    def submit(self, function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Future[T]:
+        try:
+            return super().submit(function, *args, **kwargs)
+        except RuntimeError:
+            future = Future[T]()
+            future.set_result(function(*args, **kwargs))
+            return future
+
+
 class IoThread:
     def __init__(self) -> None:
         self.loop = asyncio.new_event_loop()
+        self.loop.set_default_executor(_ResolverPool(thread_name_prefix="schedclient-dns"))
         self._session: aiohttp.ClientSession | None = None
-        threading.Thread(target=self.loop.run_forever, name="schedclient-io", daemon=True).start()
+        self.thread = threading.Thread(target=self.loop.run_forever, name="schedclient-io", daemon=True)
+        self.thread.start()
 
     @property
     def session(self) -> aiohttp.ClientSession:
@@ -62,8 +77,21 @@ def io_thread() -> IoThread:
     return _current
 
 
+def check_can_block() -> None:
+    """Raises RuntimeError if waiting for the I/O thread would never end."""
+    if sys.is_finalizing():
+        raise RuntimeError("The interpreter has stopped its threads. Use the client earlier, such as in atexit.")
+    if _current is not None and _current.thread.ident == threading.get_ident():
+        raise RuntimeError("The client cannot block its own I/O thread. In a logging handler, use a QueueHandler.")
+
+
 def block_on(coroutine: Coroutine[Any, Any, T]) -> T:
     """Runs a coroutine on the I/O thread, and blocks until it finishes."""
+    try:
+        check_can_block()
+    except RuntimeError:
+        coroutine.close()
+        raise
     future = io_thread().start(coroutine)
     try:
         return future.result()

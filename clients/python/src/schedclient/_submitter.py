@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ._errors import INVALID_ARGUMENT, PERMISSION_DENIED, SchedError, error_from_json
-from ._io import IoThread
+from ._io import IoThread, check_can_block
 from ._models import Json
 from ._transport import Transport, back_off
 
@@ -40,9 +40,14 @@ class Submitter:
         self._will_dispatch = False
 
     def submit(self, job: bytes) -> Outcome:
+        check_can_block()
         future = concurrent.futures.Future[Outcome]()
-        self._enqueue(job, future)
-        return future.result()
+        try:
+            self._enqueue(job, future)
+            return future.result()
+        except BaseException:
+            future.cancel()
+            raise
 
     def submit_async(self, job: bytes) -> asyncio.Future[Outcome]:
         future: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
@@ -53,10 +58,13 @@ class Submitter:
         """Submits jobs in order, one request at a time, so that other callers need not wait for all of them."""
         outcomes: list[Outcome] = []
         remaining = deque(jobs)
+
+        # Cancelling this coroutine ends its retries, so the jobs need no futures of their own.
+        unused = concurrent.futures.Future[Outcome]()
         while remaining:
             count = _count_that_fits([len(remaining[i]) for i in range(min(len(remaining), MAX_JOBS_PER_REQUEST))])
-            chunk = [remaining.popleft() for _ in range(count)]
-            sent = await self._send(chunk, time.monotonic() + self._transport.timeout)
+            deadline = time.monotonic() + self._transport.timeout
+            sent = await self._send([_Submission(remaining.popleft(), unused, deadline) for _ in range(count)])
             outcomes += sent
 
             # Without this, an unreachable cluster would cost one timeout per request.
@@ -67,8 +75,12 @@ class Submitter:
     def _enqueue(self, job: bytes, future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]) -> None:
         self._waiting.append(_Submission(job, future, time.monotonic() + self._transport.timeout))
         if not self._will_dispatch:
-            self._will_dispatch = True
-            self.io.loop.call_soon_threadsafe(self._dispatch, context=contextvars.Context())
+            try:
+                self._will_dispatch = True
+                self.io.loop.call_soon_threadsafe(self._dispatch, context=contextvars.Context())
+            except BaseException:  # A signal handler can raise anywhere, and no later job would be sent.
+                self._will_dispatch = False
+                raise
 
     def _dispatch(self, finished: asyncio.Task[None] | None = None) -> None:
         if finished is not None:
@@ -91,7 +103,7 @@ class Submitter:
 
     async def _complete(self, chunk: list[_Submission]) -> None:
         try:
-            outcomes = await self._send([each.job for each in chunk], chunk[-1].deadline)
+            outcomes = await self._send(chunk)
         except Exception as error:  # No caller may be left waiting.
             outcomes = [SchedError(f"The submission failed unexpectedly: {error!r}")] * len(chunk)
 
@@ -100,31 +112,43 @@ class Submitter:
         by_loop = defaultdict(list)
         for each, outcome in zip(chunk, outcomes, strict=True):
             if isinstance(each.future, concurrent.futures.Future):
-                each.future.set_result(outcome)
+                if each.future.set_running_or_notify_cancel():
+                    each.future.set_result(outcome)
             else:
                 by_loop[each.future.get_loop()].append((each.future, outcome))
         for loop, results in by_loop.items():
             with contextlib.suppress(RuntimeError):  # The caller's event loop is closed.
                 loop.call_soon_threadsafe(_set_results, results)
 
-    async def _send(self, jobs: Sequence[bytes], deadline: float) -> list[Outcome]:
-        """Returns each job's outcome. Jobs with transient errors are resent until the deadline."""
+    async def _send(self, jobs: Sequence[_Submission]) -> list[Outcome]:
+        """Returns each job's outcome. Jobs with transient errors are resent until the deadline.
+
+        A cancelled caller's job is not resent, because it could replace a newer job of the same key.
+        """
+        deadline = jobs[-1].deadline
         outcomes = await self._send_once(jobs, deadline)
         failures = 0
         while time.monotonic() < deadline:
-            again = [i for i, outcome in enumerate(outcomes) if isinstance(outcome, SchedError) and outcome.transient]
-            if not again:
+            failed = [i for i, outcome in enumerate(outcomes) if isinstance(outcome, SchedError) and outcome.transient]
+            if failed:
+                await back_off(failures)
+            if not (again := [i for i in failed if not jobs[i].future.cancelled()]):
                 break
-            await back_off(failures)
             failures += 1
             for i, outcome in zip(again, await self._send_once([jobs[i] for i in again], deadline), strict=True):
                 outcomes[i] = outcome
         return outcomes
 
-    async def _send_once(self, jobs: Sequence[bytes], deadline: float) -> list[Outcome]:
-        body = b'{"jobs":[%b]}' % b",".join(jobs)
+    async def _send_once(self, jobs: Sequence[_Submission], deadline: float) -> list[Outcome]:
+        body = b'{"jobs":[%b]}' % b",".join(each.job for each in jobs)
         try:
-            response = await self._transport.call("POST", "/v1/jobs:submit", body, timeout=deadline - time.monotonic())
+            response = await self._transport.call(
+                "POST",
+                "/v1/jobs:submit",
+                body,
+                timeout=deadline - time.monotonic(),
+                may_retry=lambda: not any(each.future.cancelled() for each in jobs),
+            )
         except SchedError as error:
             is_caused_by_a_job = error.code in (INVALID_ARGUMENT, PERMISSION_DENIED)
             if len(jobs) == 1 or not (is_caused_by_a_job or error.reason == "MESSAGE_TOO_LARGE"):

@@ -5,9 +5,11 @@ import json
 import os
 import random
 import secrets
+import ssl
 import time
-from collections.abc import AsyncGenerator, Awaitable, Mapping, Sequence
+from collections.abc import AsyncGenerator, Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import quote, urlencode, urlsplit
@@ -61,8 +63,9 @@ class Transport:
     def __init__(self, urls: Sequence[str], token: str | None, namespace: str | None, timeout: float) -> None:
         urls = urls or (os.environ.get("SCHED_ENDPOINTS") or "http://127.0.0.1:7070").split(",")
         self.urls = [_check_url(url) for url in urls]
-        self.token = token or os.environ.get("SCHED_TOKEN", "")
+        self.token = (token or os.environ.get("SCHED_TOKEN", "")).strip()
         self.token_file = "" if token else os.environ.get("SCHED_TOKEN_FILE", "")
+        self.ca_file = os.environ.get("SCHED_CA_FILE", "")
         self.namespace = namespace or os.environ.get("SCHED_NAMESPACE", "")
         self.timeout = timeout
         self._nodes = [_Node(url) for url in self.urls]
@@ -77,6 +80,7 @@ class Transport:
         timeout: float | None = None,
         wait: float = 0,
         idempotent: bool = True,
+        may_retry: Callable[[], bool] = lambda: True,
     ) -> Json:
         """Sends a request. Transient failures are retried on the next node until the timeout.
 
@@ -84,6 +88,7 @@ class Transport:
             body: A JSON value, or encoded JSON.
             wait: How long the cluster may hold the request, in seconds.
             idempotent: False if the request must not be repeated after a lost response.
+            may_retry: Is checked just before each retry.
         """
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
         data = body if body is None or isinstance(body, bytes) else encode_request(body)
@@ -105,7 +110,9 @@ class Transport:
                     raise SchedError(message, error.reason, error.metadata, error.code) from error
                 if time.monotonic() >= deadline:
                     raise
-            await back_off(failures)
+                await back_off(failures)
+                if not may_retry():
+                    raise
             failures += 1
 
     async def events(self, path: str) -> AsyncGenerator[Json, None]:
@@ -142,10 +149,7 @@ class Transport:
         if self.namespace:
             path += ("&" if "?" in path else "?") + urlencode({"namespace": self.namespace})
 
-        # Redirects are not followed, because the API token is only for this URL.
-        response = await io_thread().session.request(
-            method, URL(node.url + path, encoded=True), data=data, headers=headers, allow_redirects=False
-        )
+        response = await self._request(node, method, path, data, headers)
         if response.status == 200:
             return response
         async with response:
@@ -157,6 +161,24 @@ class Transport:
                 error.code = _CODES.get(response.status, UNKNOWN)
             raise error
 
+    async def _request(
+        self, node: _Node, method: str, path: str, data: bytes | None, headers: Mapping[str, str]
+    ) -> aiohttp.ClientResponse:
+        url = URL(node.url + path, encoded=True)
+        trust = self._trust if url.scheme == "https" else True
+
+        # Redirects are not followed, because the API token is only for this URL.
+        return await io_thread().session.request(
+            method, url, data=data, headers=headers, allow_redirects=False, ssl=trust
+        )
+
+    @cached_property
+    def _trust(self) -> ssl.SSLContext:
+        try:
+            return ssl.create_default_context(cafile=self.ca_file or None)
+        except OSError as error:
+            raise SchedError(f"Cannot read certificates from '{self.ca_file}' (SCHED_CA_FILE): {error}.") from error
+
     async def _while_alive(self, node: _Node, operation: Awaitable[T], timeout: float) -> T:
         """Waits for an operation, but gives up early on a node that is frozen while its connections stay open."""
         task = asyncio.ensure_future(operation)
@@ -166,6 +188,11 @@ class Transport:
                     if not await self._is_alive(node) and not task.done():
                         raise TimeoutError
                 return await task
+        except aiohttp.ClientConnectorCertificateError as error:
+            # Another node may have a valid certificate, so the error is transient.
+            fix = "Set SCHED_CA_FILE to the output of 'schedctl cluster ca', and use a name that the certificate has."
+            message = f"The certificate of {node.url} is not trusted: {error.certificate_error}. {fix}"
+            raise SchedError(message, code=UNAVAILABLE) from error
         except _NETWORK_ERRORS as error:
             raise SchedError(f"{node.url} is not responding: {str(error) or 'timeout'}.", code=UNAVAILABLE) from error
         finally:
@@ -180,7 +207,7 @@ class Transport:
     async def _probe(self, node: _Node) -> bool:
         try:
             async with asyncio.timeout(SILENCE_SECONDS / 2):
-                async with io_thread().session.get(f"{node.url}/health/live", allow_redirects=False):
+                async with await self._request(node, "GET", "/health/live", None, {}):
                     return True
         except _NETWORK_ERRORS:
             node.avoided_until = time.monotonic() + AVOID_SECONDS

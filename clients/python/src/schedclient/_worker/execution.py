@@ -89,10 +89,7 @@ class Execution:
         if not self._lease.may_start():
             return None
         with self._scope():
-            try:
-                return self._success(await self._await(self._call()))
-            except BaseException as error:  # Even sys.exit() ends only the job.
-                return self._failure(error)
+            return await self._finish(self._call)
 
     def _run_function(self) -> Json | None:
         if not self._lease.may_start():
@@ -101,10 +98,16 @@ class Execution:
             try:
                 result = self._call()
                 if inspect.isawaitable(result):  # A decorator has hidden that the handler is a coroutine function.
-                    result = asyncio.run_coroutine_threadsafe(self._await(result), self._loop).result()
+                    return asyncio.run_coroutine_threadsafe(self._finish(lambda: result), self._loop).result()
                 return self._success(result)
             except BaseException as error:
                 return self._failure(error)
+
+    async def _finish(self, call: Callable[[], Awaitable[Any]]) -> Json:
+        try:
+            return self._success(await self._await(call()))
+        except BaseException as error:  # Even sys.exit() ends only the job. It would otherwise stop the event loop.
+            return self._failure(error)
 
     async def _await(self, awaitable: Awaitable[Any]) -> Any:
         self._task, self._is_awaiting = asyncio.current_task(), True
@@ -134,6 +137,9 @@ class Execution:
     def _failure(self, error: BaseException) -> Json:
         """Never raises, because the slot would stay in use."""
         try:
+            # A task group wraps the exceptions of its tasks.
+            while isinstance(error, BaseExceptionGroup) and error.split((Fail, Snooze))[1] is None:
+                error = error.exceptions[0]
             if isinstance(error, Snooze):
                 encode_request(error.delay)
                 return {"snooze": error.delay}

@@ -6,6 +6,7 @@ import time
 
 from .._core import Handler
 from .._models import Json
+from .context import StopReason
 from .execution import Execution, ThreadPool
 from .keep_alive import KeepAlive
 from .lease import Lease
@@ -90,7 +91,9 @@ class HandlerHost:
             len(self.lost),
             limit,
         )
-        if len(self.lost) >= limit:
+
+        # The handlers that outlast a shutdown must not make it skip the application's cleanup.
+        if len(self.lost) >= limit and lease.context.stop_reason is not StopReason.WORKER_STOPPING:
             self._exhaust()
 
     def _exhaust(self) -> None:

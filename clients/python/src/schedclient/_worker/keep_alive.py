@@ -27,8 +27,8 @@ class KeepAlive:
         self._process = subprocess.Popen(
             [sys.executable, "-I", "-S", script], stdin=subprocess.PIPE, bufsize=0, start_new_session=True
         )
-        transport = self._transport
-        self._send([transport.urls, transport.token, transport.token_file, settings.SESSION_TTL_SECONDS / 4])
+        transport, interval = self._transport, settings.SESSION_TTL_SECONDS / 4
+        self._send([transport.urls, transport.token, transport.token_file, transport.ca_file, interval])
 
     def add(self, lease: str) -> None:
         session = lease.partition(".")[0]

@@ -8,6 +8,7 @@ import http.client
 import json
 import os
 import signal
+import ssl
 import sys
 import threading
 import time
@@ -16,13 +17,16 @@ from urllib.parse import urlsplit
 TIMEOUT_SECONDS = 3
 
 
-def send_heartbeat(url: str, lease: str, token: str) -> bool:
+def send_heartbeat(url: str, lease: str, token: str, ca_file: str) -> bool:
     """Returns whether the cluster handled the request."""
     node = urlsplit(url)
-    connect = http.client.HTTPSConnection if node.scheme == "https" else http.client.HTTPConnection
     headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {})
     try:
-        with contextlib.closing(connect(node.netloc, timeout=TIMEOUT_SECONDS)) as connection:
+        connection = http.client.HTTPConnection(node.netloc, timeout=TIMEOUT_SECONDS)
+        if node.scheme == "https":
+            trust = ssl.create_default_context(cafile=ca_file or None)
+            connection = http.client.HTTPSConnection(node.netloc, timeout=TIMEOUT_SECONDS, context=trust)
+        with contextlib.closing(connection):
             connection.request("POST", f"{node.path}/v1/leases/{lease}", b'{"heartbeat":true}', headers)
             return connection.getresponse().status in (200, 410)
     except (OSError, http.client.HTTPException):
@@ -30,7 +34,7 @@ def send_heartbeat(url: str, lease: str, token: str) -> bool:
 
 
 def renew_sessions(
-    leases: dict[str, str | None], urls: list[str], token: str, token_file: str, interval: float
+    leases: dict[str, str | None], urls: list[str], token: str, token_file: str, ca_file: str, interval: float
 ) -> None:
     worker = os.getppid()
     while True:
@@ -42,7 +46,7 @@ def renew_sessions(
                 token = file.read().strip()
         for lease in filter(None, list(leases.values())):
             for _ in urls:
-                if send_heartbeat(urls[0], lease, token):
+                if send_heartbeat(urls[0], lease, token, ca_file):
                     break
                 urls = [*urls[1:], urls[0]]
 

@@ -25,9 +25,9 @@ class WorkerOptions(TypedDict, total=False):
     queues: Sequence[str] | None
     """Default: the queues of all job definitions."""
     shutdown_timeout: float | None
-    """How long a shutdown waits for handlers before it cancels them, which fails their attempts. Default: no limit."""
+    """How long a shutdown waits before it cancels handlers, which uses an attempt, or None. Default: 20."""
     stop_grace: float
-    """How long a cancelled handler has to return before its slot counts as lost and is replaced. Default: 10."""
+    """How long a cancelled handler has to return before its slot counts as lost and is replaced. Default: 5."""
     max_lost_slots: int
     """When this many slots are lost at the same time, the process exits with code 70. Default: 10."""
     heartbeat_interval: float
@@ -38,8 +38,8 @@ class WorkerOptions(TypedDict, total=False):
 class WorkerSettings:
     slots: int = 4
     queues: Sequence[str] | None = None
-    shutdown_timeout: float | None = None
-    stop_grace: float = 10
+    shutdown_timeout: float | None = 20
+    stop_grace: float = 5
     max_lost_slots: int = 10
     heartbeat_interval: float = 5
 

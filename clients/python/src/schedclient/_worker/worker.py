@@ -136,12 +136,19 @@ def _handling_signals(stop: Callable[[], None]) -> Iterator[None]:
     is_main_thread = threading.current_thread() is threading.main_thread()
     names = ("SIGINT", "SIGTERM", "SIGBREAK") if is_main_thread else ()
     numbers = [getattr(signal, name) for name in names if hasattr(signal, name)]
+    worker_pid = os.getpid()
 
-    def handle(*_: object) -> None:
+    def handle(received: int, _: object) -> None:
         for number in numbers:
             signal.signal(number, signal.SIG_DFL)
+        if os.getpid() != worker_pid:
+            # A process that a handler has forked inherits this function. Ctrl-C reaches it too, but is for the worker.
+            if received == signal.SIGTERM:
+                signal.raise_signal(received)
+            return
         stop()
-        os.write(2, b"Waiting for running jobs to finish. Press Ctrl-C again to exit immediately.\n")
+        with contextlib.suppress(OSError):  # Ctrl-C may also have ended the reader of a pipe.
+            os.write(2, b"Waiting for running jobs to finish. Press Ctrl-C again to exit immediately.\n")
 
     previous = {number: signal.signal(number, handle) for number in numbers}
     try:
