@@ -38,7 +38,8 @@ describe("worker process", { concurrency: true }, () => {
   });
 
   for (const method of ["runWorker", "startWorker"] as const) {
-    it(`with ${method}, the limit of lost slots exits with code 1`, async (t) => {
+    const code = method === "runWorker" ? 70 : 1;
+    it(`with ${method}, the limit of lost slots exits with code ${code}`, async (t) => {
       const { sched, worker } = await start(
         t,
         script(method, { stopGrace: 10, maxLostSlots: 1, heartbeatInterval: 100 }),
@@ -48,7 +49,7 @@ describe("worker process", { concurrency: true }, () => {
       await worker.prints("hanging");
       await handle.cancel();
 
-      assert.deepEqual([await worker.exit, (await handle.get()).state], [1, "CANCELLED"]);
+      assert.deepEqual([await worker.exit, (await handle.get()).state], [code, "CANCELLED"]);
     });
   }
 

@@ -6,6 +6,9 @@ import type { Worker } from "./worker.js";
 // npx and npm forward Ctrl-C to a process that has also received it from the terminal.
 const REPEATED_SIGNAL_MS = 1_000;
 
+// EX_SOFTWARE, as in the Python client.
+const LOST_SLOTS_EXIT_CODE = 70;
+
 /** Ties the process to a worker. It exits explicitly, because hung handlers would keep it alive. */
 export async function runAsProcess(worker: Worker, logger: Logger): Promise<never> {
   let first: { signal: string; at: number } | undefined;
@@ -26,7 +29,7 @@ export async function runAsProcess(worker: Worker, logger: Logger): Promise<neve
     await worker.done;
   } catch (error) {
     logger.error(messageOf(error));
-    process.exit(1);
+    process.exit(LOST_SLOTS_EXIT_CODE);
   }
 
   process.exit(0);
