@@ -187,6 +187,9 @@ internal sealed class WorkerCommands
         StopGrace = rules.Grace + LastErrorLine,
         RunGrace = rules.Grace + LastErrorLine,
         Logger = logger,
+
+        // A command that survives SIGKILL is stuck in the kernel, and the next command would probably be, too.
+        MaxLostSlots = 0,
     };
 
     private static JobWorker NewWorker(JobWorkerOptions options, string[] types, ExecJobHandler handler)

@@ -77,6 +77,9 @@ internal sealed class WorkerKubernetesCommand
                 // No job's code runs in this process, and an isolated job would occupy the whole worker for hours.
                 IgnoreIsolation = true,
 
+                // The slots limit the Kubernetes Jobs, including those that are slow to be deleted.
+                MaxLostSlots = 0,
+
                 // There is nothing to wait for: the Kubernetes Jobs keep running, and the next leases adopt them.
                 StopTimeout = TimeSpan.Zero,
                 RunGrace = KubernetesAttempt.DeleteTimeout + ResultMargin,

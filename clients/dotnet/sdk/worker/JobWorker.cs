@@ -127,6 +127,7 @@ public sealed class JobWorker
     private static void Check(JobWorkerOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.Slots, 1);
+        ArgumentOutOfRangeException.ThrowIfNegative(options.MaxLostSlots);
         ArgumentOutOfRangeException.ThrowIfNegative(options.Prefetch ?? 0, nameof(options.Prefetch));
         if (options.Slots + (long)(options.Prefetch ?? 0) > LeasesPerSessionMax)
         {

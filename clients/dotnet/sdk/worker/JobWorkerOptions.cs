@@ -62,9 +62,16 @@ public sealed record JobWorkerOptions
 
     /// <summary>
     /// How long a handler may continue after being cancelled for exceeding <see cref="JobContext.RunTimeout"/>. After
-    /// that, the attempt fails, and the handler keeps its slot until it returns. Default: 10 s.
+    /// that, the attempt fails, and the handler's slot is lost; see <see cref="MaxLostSlots"/>. Default: 10 s.
     /// </summary>
     public TimeSpan RunGrace { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>
+    /// How many lost slots the worker replaces, 0 or more. A slot is lost while its handler keeps running for longer
+    /// than <see cref="RunGrace"/> after a run timeout or the loss of its lease. Further hung handlers keep their slots
+    /// until they return. Use 0 if <see cref="Slots"/> must also limit hung handlers. Default: 10.
+    /// </summary>
+    public int MaxLostSlots { get; init; } = 10;
 
     /// <summary>
     /// How long handlers have to finish at shutdown before they are cancelled. The process needs this time plus

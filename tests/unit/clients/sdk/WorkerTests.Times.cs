@@ -104,14 +104,16 @@ public sealed partial class WorkerTests
     }
 
     [Fact]
-    public void A_handler_that_ignores_its_token_fails_after_ten_seconds_and_keeps_its_slot()
+    public void A_handler_that_ignores_its_token_fails_after_ten_seconds_and_keeps_a_slot_that_is_not_replaced()
     {
         var gate = new TaskCompletionSource();
-        var worker = Run(async (_, _) =>
-        {
-            await gate.Task;
-            return JobResult.Success();
-        });
+        var worker = Run(
+            async (_, _) =>
+            {
+                await gate.Task;
+                return JobResult.Success();
+            },
+            options => options with { MaxLostSlots = 0 });
         var stream = NextLivingStream();
         Assert.Equal(4, stream.Next(Kind.Credit).Credit.Slots);
         stream.Send(Limited(Leases(1, 1), runTimeoutSeconds: 5, leftSeconds: 10));
@@ -134,7 +136,7 @@ public sealed partial class WorkerTests
     }
 
     [Fact]
-    public void A_worker_with_only_stuck_handlers_requests_no_more_jobs()
+    public void A_worker_replaces_lost_slots_up_to_its_limit_and_then_requests_no_more_jobs()
     {
         var gate = new TaskCompletionSource();
         var worker = Run(
@@ -143,14 +145,47 @@ public sealed partial class WorkerTests
                 await gate.Task;
                 return JobResult.Success();
             },
-            options => options with { Slots = 1 });
+            options => options with { Slots = 1, MaxLostSlots = 1 });
         var stream = NextLivingStream();
         Assert.Equal((1, 8), SlotsOf(stream.Next(Kind.Credit)));
         stream.Send(Limited(Leases(1, 1), runTimeoutSeconds: 5, leftSeconds: 10));
+        Assert.Equal([1], stream.Next(Kind.Started).Started.Tokens);
+        Pass(15);
+        stream.Answer(stream.Next(Kind.Ack).Ack);
+        Assert.Contains(_log.Events, static e => e.Is(LogLevel.Warning, "SlotReplaced", "Id=job-1", "Lost=1"));
+
+        stream.Send(Limited(Leases(2, 1), runTimeoutSeconds: 5, leftSeconds: 10));
+        Assert.Equal([2], stream.Next(Kind.Started).Started.Tokens);
         Pass(15);
         Assert.Equal((0, 0), SlotsOf(stream.Next(Kind.Credit)));
         gate.SetResult();
         Assert.Equal((1, 8), SlotsOf(stream.Next(Kind.Credit)));
+        Kill(worker);
+    }
+
+    [Fact]
+    public void A_hung_handler_that_returns_does_not_free_the_slot_that_replaced_its_own()
+    {
+        TaskCompletionSource[] gates = [new(), new(), new()];
+        var started = 0;
+        var worker = Run(
+            async (_, _) =>
+            {
+                await gates[started++].Task;
+                return JobResult.Success();
+            },
+            options => options with { Slots = 1 });
+        var stream = NextLivingStream();
+        stream.Send(Limited(Leases(1, 1), runTimeoutSeconds: 5, leftSeconds: 10));
+        Pass(15);
+        stream.Send(Leases(2, 2));
+        Pass(0.1);
+        Assert.Equal(2, started);
+
+        gates[0].SetResult();
+        Pass(0.1);
+
+        Assert.Equal(2, started);
         Kill(worker);
     }
 

@@ -7,9 +7,13 @@ internal sealed partial class LeaseTracker
 
     public void Finish(Lease job, JobResult result, TimeSpan now)
     {
-        _window.Record(now - job.Since);
-        Free(job);
-        _orphanedHandlers.Remove(job);
+        if (!_hungHandlers.Remove(job))
+        {
+            _window.Record(now - job.Since);
+            Free(job);
+            _orphanedHandlers.Remove(job);
+        }
+
         if (job.State is not (LeaseState.Running or LeaseState.Expired))
         {
             return;

@@ -157,12 +157,29 @@ internal sealed partial class LeaseTracker
             return;
         }
 
-        Log.StillRuns(options.Logger, job.Context.Id, job.Context.Type, options.RunGrace);
         if (job.State == LeaseState.Running)
         {
             _orphanedHandlers.Add(job);
             Report(job, JobResult.TimedOut(job.Context.RunTimeout));
         }
+
+        ReplaceSlotIfAllowed(job);
+    }
+
+    // A handler that was never called is waiting for a thread, so a new slot would only lengthen that queue.
+    private void ReplaceSlotIfAllowed(Lease job)
+    {
+        var (id, type) = (job.Context.Id, job.Context.Type);
+        if (job.CalledAt == 0 || _hungHandlers.Count >= options.MaxLostSlots)
+        {
+            Log.StillRuns(options.Logger, id, type, options.RunGrace);
+            return;
+        }
+
+        _orphanedHandlers.Remove(job);
+        _hungHandlers.Add(job);
+        Free(job);
+        Log.SlotReplaced(options.Logger, id, type, options.RunGrace, _hungHandlers.Count, options.MaxLostSlots);
     }
 
     // Returns how much of the job's run timeout remains. The timeout counts from when the handler was actually called,

@@ -34,6 +34,9 @@ internal sealed partial class LeaseTracker(
     // Leases that have ended but whose handlers are still running. These handlers occupy slots that the server
     // considers free.
     private readonly HashSet<Lease> _orphanedHandlers = [];
+
+    // Handlers that did not stop in time, and whose slots have been replaced. They do not count as busy.
+    private readonly HashSet<Lease> _hungHandlers = [];
     private int _busy;
 
     // The job currently running in isolation, or null. A job is isolated after two workers were lost while running it,
@@ -41,12 +44,12 @@ internal sealed partial class LeaseTracker(
     private Lease? _alone;
     private bool _isStopping;
 
-    /// <summary>True if there are no leases, no running handlers and no messages to send.</summary>
+    /// <summary>True if there are no leases, no occupied slots and no messages to send.</summary>
     public bool IsIdle => _jobs.Count == 0 && _busy == 0 && _releases.Count == 0;
 
     public int Count => _jobs.Count;
 
-    /// <summary>The number of running handlers, including those without a lease.</summary>
+    /// <summary>The number of handlers that occupy a slot, including those without a lease.</summary>
     public int Running => _busy;
 
     /// <summary>
@@ -319,5 +322,11 @@ internal sealed partial class LeaseTracker(
             "The handler for job '{Id}' ({Type}) is still running {Grace} after it was asked to stop. It keeps its slot"
             + " until it returns.")]
         public static partial void StillRuns(ILogger logger, string id, string type, TimeSpan grace);
+
+        [LoggerMessage(4, LogLevel.Warning,
+            "The handler for job '{Id}' ({Type}) is still running {Grace} after it was asked to stop. Its slot was"
+            + " replaced ({Lost} of at most {MaxLostSlots}). Pass the cancellation token to every call that can hang.")]
+        public static partial void SlotReplaced(
+            ILogger logger, string id, string type, TimeSpan grace, int lost, int maxLostSlots);
     }
 }
