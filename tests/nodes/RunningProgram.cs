@@ -37,6 +37,7 @@ internal sealed partial class RunningProgram : IDisposable
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private readonly Process _process;
+    private readonly Lock _input = new();
     private readonly StringBuilder _said = new();
     private readonly StringBuilder _hasWarned = new();
 
@@ -48,29 +49,19 @@ internal sealed partial class RunningProgram : IDisposable
     public RunningProgram(
         string program, IEnumerable<string> arguments, string endpoints = "", string? directory = null,
         params IEnumerable<(string Name, string? Value)> environment)
+        : this(Captured(program, arguments, endpoints, directory, environment)) => _process.StandardInput.Close();
+
+    private RunningProgram(ProcessStartInfo start)
     {
-        var start = new ProcessStartInfo(program, arguments)
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            RedirectStandardInput = true,
-            WorkingDirectory = directory ?? "",
-            Environment = { ["SCHED_ENDPOINTS"] = endpoints },
-        };
-        foreach (var (name, value) in environment)
-        {
-            start.Environment[name] = value;
-        }
-
         _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => Hear(_said, line.Data);
-        _process.ErrorDataReceived += (_, line) => Hear(_hasWarned, line.Data);
-        _process.StandardInput.Close();
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        if (start.RedirectStandardOutput)
+        {
+            _process.OutputDataReceived += (_, line) => Hear(_said, line.Data);
+            _process.ErrorDataReceived += (_, line) => Hear(_hasWarned, line.Data);
+            _process.BeginOutputReadLine();
+            _process.BeginErrorReadLine();
+        }
     }
-
-    private RunningProgram(ProcessStartInfo start) => _process = Process.Start(start)!;
 
     public int Id => _process.Id;
 
@@ -99,6 +90,19 @@ internal sealed partial class RunningProgram : IDisposable
         {
             RedirectStandardInput = true,
         });
+
+    /// <summary>Starts a program whose standard input stays open for <see cref="WriteLine"/>.</summary>
+    public static RunningProgram WithInput(
+        string program, IEnumerable<string> arguments, string endpoints, string directory) =>
+        new(Captured(program, arguments, endpoints, directory, []));
+
+    public void WriteLine(string line)
+    {
+        lock (_input)
+        {
+            _process.StandardInput.WriteLine(line);
+        }
+    }
 
     public bool HasPrinted(string text) => Text.Contains(text, StringComparison.Ordinal);
 
@@ -219,6 +223,26 @@ internal sealed partial class RunningProgram : IDisposable
         }
 
         _process.Dispose();
+    }
+
+    private static ProcessStartInfo Captured(
+        string program, IEnumerable<string> arguments, string endpoints, string? directory,
+        IEnumerable<(string Name, string? Value)> environment)
+    {
+        var start = new ProcessStartInfo(program, arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            RedirectStandardInput = true,
+            WorkingDirectory = directory ?? "",
+            Environment = { ["SCHED_ENDPOINTS"] = endpoints },
+        };
+        foreach (var (name, value) in environment)
+        {
+            start.Environment[name] = value;
+        }
+
+        return start;
     }
 
     private void Hear(StringBuilder heard, string? line)

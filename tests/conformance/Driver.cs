@@ -1,0 +1,172 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json;
+using Sched.Hosting;
+using Sched.Sdk;
+
+namespace Sched.Tests.ConformanceDriver;
+
+/// <summary>A job in a request.</summary>
+internal sealed record JobOrder(
+    string Type, JsonElement Payload, string? Id, string? Key, string? Queue, string? Delay, JobOrder? OnSuccess);
+
+/// <summary>A request. Each operation uses only some of the properties.</summary>
+internal sealed record Request(int Number, string Op, string Id, string Name, string Delay, JobOrder Job)
+{
+    public JobOrder[] Jobs { get; init; } = [];
+
+    public int Callers { get; init; }
+
+    public int JobsPerCaller { get; init; }
+}
+
+/// <summary>Translates requests into calls of the client.</summary>
+internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates)
+{
+    public const string Client = "dotnet";
+
+    private static readonly ActivitySource Source = new(Client);
+    private static readonly object Empty = new();
+
+    private readonly ConcurrentDictionary<string, JobHandle<Reply>> _handles = new();
+
+    public void Serve()
+    {
+        while (Console.ReadLine() is { } line)
+        {
+            _ = RespondAsync(JsonSerializer.Deserialize<Request>(line, JsonSerializerOptions.Web)!);
+        }
+
+        Environment.Exit(1);
+    }
+
+    private async Task RespondAsync(Request request)
+    {
+        object response;
+        try
+        {
+            response = await RunAsync(request);
+        }
+        catch (JobResultException error)
+        {
+            response = new { State = NameOf(error.State), error.Error };
+        }
+        catch (SchedException error)
+        {
+            response = new { Rejected = error.Reason };
+        }
+        catch (Exception error)
+        {
+            response = new { Exception = error.ToString() };
+        }
+
+        Console.WriteLine($"#{request.Number} {JsonSerializer.Serialize(response, JsonSerializerOptions.Web)}");
+    }
+
+    private async Task<object> RunAsync(Request request) => request.Op switch
+    {
+        "submit" => await SubmitAsync(request.Job),
+        "submitMany" => await SubmitManyAsync(request.Jobs),
+        "set" => await SetAsync(request.Name, request.Job),
+        "result" => await _handles[request.Id].ResultAsync(),
+        "wait" => Describe(await _handles[request.Id].WaitAsync()),
+        "watch" => await WatchAsync(request.Id),
+        "cancel" => await DoneAsync(jobs.CancelByIdAsync(request.Id)),
+        "cancelByKey" => await DoneAsync(jobs.CancelByKeyAsync(request.Name)),
+        "reschedule" => await DoneAsync(jobs.RescheduleAsync(request.Id, after: Parse(request.Delay))),
+        "batch" => await BatchAsync(request),
+        "waitBatch" => new { (await client.Batches.WaitAsync(request.Name)).Succeeded },
+        "open" => new { Opened = gates[request.Name].TrySetResult() },
+        "load" => await DoneAsync(Task.WhenAll(
+            Enumerable.Range(0, request.Callers).Select(_ => SubmitInTurnAsync(request.JobsPerCaller)))),
+        _ => throw new ArgumentException($"Unknown operation '{request.Op}'.", nameof(request)),
+    };
+
+    private async Task<object> SubmitAsync(JobOrder order)
+    {
+        using var span = Source.StartActivity("request");
+        var handle = await jobs.StartAsync(MessageOf(order), change: job => Apply(order, job));
+        _handles[handle.Id] = handle;
+        return new { handle.Id, Duplicate = handle.IsDuplicate, Trace = $"{span?.TraceId}" };
+    }
+
+    private async Task<object> SubmitManyAsync(JobOrder[] orders)
+    {
+        var results = await client.SubmitManyAsync(
+            [.. orders.Select(order => Apply(order, jobs.JobFor(MessageOf(order))))]);
+        return new { Results = results.Select(static result => result.Error?.Reason ?? result.Id) };
+    }
+
+    private async Task<object> SetAsync(string key, JobOrder order) =>
+        new { (await jobs.SetAsync(key, MessageOf(order), change: job => Apply(order, job))).Id };
+
+    private async Task<object> WatchAsync(string id)
+    {
+        JobInfo? last = null;
+        await foreach (var update in _handles[id].WatchAsync())
+        {
+            last = update;
+            if (update.Progress is { } progress)
+            {
+                Console.WriteLine($"progress {id} {progress.Percent} {progress.Note}");
+            }
+        }
+
+        return Describe(last!);
+    }
+
+    private async Task<object> BatchAsync(Request request)
+    {
+        var batch = await jobs.OpenBatchAsync(request.Name, onSuccess: MessageOf(request.Job));
+        foreach (var order in request.Jobs)
+        {
+            await batch.EnqueueAsync(MessageOf(order), order.Id!, job => Apply(order, job) with { Id = null });
+        }
+
+        return await DoneAsync(batch.CloseAsync());
+    }
+
+    private async Task SubmitInTurnAsync(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            await jobs.EnqueueAsync(new Add(i, 1));
+        }
+    }
+
+    private JobRequest Apply(JobOrder order, JobRequest job) => job with
+    {
+        Id = order.Id,
+        Key = order.Key,
+        Queue = order.Queue ?? job.Queue,
+        Delay = order.Delay is null ? null : Parse(order.Delay),
+        OnSuccess = order.OnSuccess is null ? null : jobs.JobFor(MessageOf(order.OnSuccess)),
+    };
+
+    private static IReturns<Reply> MessageOf(JobOrder order) => (IReturns<Reply>)order.Payload.Deserialize(
+        order.Type switch
+        {
+            "add" => typeof(Add),
+            "twice" => typeof(Twice),
+            "hold" => typeof(Hold),
+            "hang" => typeof(Hang),
+            "flaky" => typeof(Flaky),
+            "tuned" => typeof(Tuned),
+            _ => throw new ArgumentException($"Unknown job type '{order.Type}'.", nameof(order)),
+        },
+        JsonSerializerOptions.Web)!;
+
+    private static TimeSpan Parse(string seconds) =>
+        TimeSpan.FromSeconds(int.Parse(seconds.TrimEnd('s'), CultureInfo.InvariantCulture));
+
+    private static object Describe(JobInfo job) => new { State = NameOf(job.State), job.Error };
+
+    private static string NameOf(JobState state) => state.ToString().ToUpperInvariant();
+
+    private static async Task<object> DoneAsync(Task call)
+    {
+        await call;
+        return Empty;
+    }
+}

@@ -1,0 +1,42 @@
+// The conformance driver of the .NET client. DESIGN.md describes the protocol.
+using System.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Sched.Hosting;
+using Sched.Sdk;
+using Sched.Tests.ConformanceDriver;
+
+var hasWorker = args is not ["--submit-only"];
+using var listener = new ActivityListener
+{
+    ShouldListenTo = source => hasWorker && (source.Name is SchedTelemetry.Name or Driver.Client),
+    Sample = static (ref _) => ActivitySamplingResult.AllDataAndRecorded,
+};
+ActivitySource.AddActivityListener(listener);
+
+var catalog = new JobCatalog()
+    .Add<Handlers, Add, Reply>()
+    .Add<Handlers, Twice, Reply>()
+    .Add<Handlers, Hold, Reply>()
+    .Add<Handlers, Hang, Reply>()
+    .Add<Handlers, Flaky, Reply>()
+    .Add<Tick>();
+var builder = Host.CreateEmptyApplicationBuilder(new());
+builder.Services.AddSingleton<Gates>().AddSingleton<Driver>();
+builder.AddSched(catalog, sched =>
+{
+    sched.Endpoints = Environment.GetEnvironmentVariable("SCHED_ENDPOINTS")!.Split(',');
+    sched.Namespace = "conformance";
+    sched.Name = sched.Queue = Driver.Client;
+    sched.Timeout = TimeSpan.FromSeconds(60);
+    sched.Slots = 2;
+    sched.RunWorker = hasWorker;
+    sched.Worker = static options => options with { RunGrace = TimeSpan.FromMilliseconds(500) };
+});
+
+var host = builder.Build();
+var lifetime = host.Services.GetRequiredService<IHostApplicationLifetime>();
+lifetime.ApplicationStopping.Register(static () => Console.WriteLine("stopping"));
+var driver = host.Services.GetRequiredService<Driver>();
+lifetime.ApplicationStarted.Register(() => new Thread(driver.Serve) { IsBackground = true }.Start());
+await host.RunAsync();

@@ -1,0 +1,139 @@
+// The conformance driver of the Node.js client. DESIGN.md describes the protocol.
+import { once } from "node:events";
+import { createInterface } from "node:readline";
+import { context, propagation, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { W3CTraceContextPropagator } from "@opentelemetry/core";
+import { BasicTracerProvider } from "@opentelemetry/sdk-trace-base";
+import { Fail, JobFailedError, Sched, SchedError, SubmitManyError } from "schedclient";
+
+const CLIENT = "node";
+const TUNING = { retry: { maxAttempts: 4, delays: ["5s", "1m"] }, runTimeout: "2m" };
+
+const sched = new Sched({ namespace: "conformance", name: CLIENT, timeout: "60s" });
+const queue = CLIENT;
+const gates = new Map();
+const handles = new Map();
+
+function gateOf(name) {
+  if (!gates.has(name)) {
+    const gate = {};
+    gate.opened = new Promise((resolve) => Object.assign(gate, { open: resolve }));
+    gates.set(name, gate);
+  }
+
+  return gates.get(name);
+}
+
+const traceId = () => trace.getActiveSpan()?.spanContext().traceId;
+const describe = ({ state, error }) => ({ state, error });
+
+function begin(job, value) {
+  console.log(`run ${job.id} ${job.attempt}`);
+  return { value, client: CLIENT, trace: traceId() };
+}
+
+const definitions = {
+  add: sched.job("add", { queue }, ({ a, b }, job) => begin(job, a + b)),
+  twice: sched.job("twice", { queue }, (_, job) => begin(job, 2 * job.parentResult(definitions.add).value)),
+  hold: sched.job("hold", { queue }, async ({ gate }, job) => {
+    const reply = begin(job, 0);
+    job.progress(50, "half");
+    await Promise.race([gateOf(gate).opened, once(job.signal, "abort")]);
+    if (job.signal.aborted) console.log(`cancelled ${job.id}`);
+    job.signal.throwIfAborted();
+    return reply;
+  }),
+  hang: sched.job("hang", { queue, retry: { maxAttempts: 1 }, runTimeout: "2s" }, async ({ gate }, job) => {
+    const reply = begin(job, 0);
+    await gateOf(gate).opened;
+    return reply;
+  }),
+  flaky: sched.job("flaky", { queue, retry: { maxAttempts: 3, delays: ["10ms"] } }, ({ failures, permanent }, job) => {
+    const reply = begin(job, job.attempt);
+    if (job.attempt <= failures) throw new (permanent ? Fail : Error)(`boom-${job.attempt}`);
+    return reply;
+  }),
+  tuned: sched.job("tuned", { queue: "tuned", ...TUNING }),
+};
+sched
+  .job("node-tick", { queue, ...TUNING }, (_, job) => begin(job, 0))
+  .schedule("node-tick", { cron: "0 4 1 1 *", timeZone: "Europe/Berlin" });
+
+const followUpOf = ({ type, payload }) => definitions[type].followUp(payload);
+
+function optionsOf({ id, key, queue, delay, onSuccess }) {
+  return { id, key, queue, delay, onSuccess: onSuccess && followUpOf(onSuccess) };
+}
+
+function submitMany(jobs, shared = {}) {
+  const payloads = jobs.map((job) => job.payload);
+  return definitions[jobs[0].type].submitMany(payloads, (_, index) => ({ ...optionsOf(jobs[index]), ...shared }));
+}
+
+async function submitInTurn(count) {
+  for (let a = 0; a < count; a++) await definitions.add.submit({ a, b: 1 });
+}
+
+const operations = {
+  submit: ({ job }) =>
+    trace.getTracer(CLIENT).startActiveSpan("request", async () => {
+      const handle = await definitions[job.type].submit(job.payload, optionsOf(job));
+      handles.set(handle.id, handle);
+      return { id: handle.id, duplicate: handle.duplicate, trace: traceId() };
+    }),
+  async submitMany({ jobs }) {
+    const results = await submitMany(jobs).catch((error) =>
+      error instanceof SubmitManyError ? error.results : Promise.reject(error),
+    );
+    return { results: results.map((each) => each.reason ?? each.id) };
+  },
+  set: ({ name, job }) => definitions[job.type].set(name, job.payload, optionsOf(job)),
+  result: ({ id }) => handles.get(id).result(),
+  wait: async ({ id }) => describe(await handles.get(id).wait()),
+  async watch({ id }) {
+    let last;
+    for await (last of handles.get(id).watch()) {
+      if (last.progress) console.log(`progress ${id} ${last.progress.percent} ${last.progress.note}`);
+    }
+
+    return describe(last);
+  },
+  cancel: ({ id }) => handles.get(id).cancel(),
+  cancelByKey: async ({ name }) => ({ jobs: await sched.cancelByKey(name) }),
+  reschedule: ({ id, delay }) => handles.get(id).reschedule({ delay }),
+  async batch({ name, jobs, job }) {
+    const batch = await sched.openBatch(name, { onSuccess: followUpOf(job) });
+    await submitMany(jobs, { batch });
+    await batch.close();
+  },
+  waitBatch: async ({ name }) => ({ succeeded: (await (await sched.batch(name)).wait()).finished.SUCCEEDED }),
+  open: ({ name }) => gateOf(name).open(),
+  async load({ callers, jobsPerCaller }) {
+    await Promise.all(Array.from({ length: callers }, () => submitInTurn(jobsPerCaller)));
+  },
+};
+
+async function responseTo(request) {
+  try {
+    return (await operations[request.op](request)) ?? {};
+  } catch (error) {
+    if (error instanceof JobFailedError) return describe(error);
+    return error instanceof SchedError ? { rejected: error.reason } : { exception: error.stack };
+  }
+}
+
+createInterface({ input: process.stdin })
+  .on("line", async (line) => {
+    const request = JSON.parse(line);
+    console.log(`#${request.number} ${JSON.stringify(await responseTo(request))}`);
+  })
+  .on("close", () => process.exit(1));
+
+if (process.argv[2] !== "--submit-only") {
+  trace.setGlobalTracerProvider(new BasicTracerProvider());
+  context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+  propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+  process.on("SIGTERM", () => console.log("stopping"));
+  await sched.runWorker({ concurrency: 2, stopGrace: "500ms", heartbeatInterval: "500ms" });
+}

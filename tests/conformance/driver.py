@@ -1,0 +1,207 @@
+"""The conformance driver of the Python client. DESIGN.md describes the protocol."""
+
+import asyncio
+import json
+import os
+import signal
+import sys
+import threading
+import traceback
+from collections import defaultdict
+from dataclasses import asdict, dataclass
+
+from opentelemetry import trace
+from opentelemetry.sdk.trace import TracerProvider
+
+from schedclient import AsyncSched, Fail, JobFailedError, SchedError, SubmitManyError, current_job
+
+CLIENT = "python"
+TUNING = {"retry": {"max_attempts": 4, "delays": ["5s", "1m"]}, "run_timeout": "2m"}
+
+sched = AsyncSched(namespace="conformance", name=CLIENT, timeout=60)
+gates = defaultdict(asyncio.Event)
+thread_gates = defaultdict(threading.Event)
+handles = {}
+
+
+@dataclass
+class Reply:
+    value: int
+    client: str
+    trace: str
+
+
+def write(line):
+    os.write(1, f"{line}\n".encode())
+
+
+def trace_id():
+    return trace.format_trace_id(trace.get_current_span().get_span_context().trace_id)
+
+
+def begin(value):
+    write(f"run {current_job().id} {current_job().attempt}")
+    return Reply(value, CLIENT, trace_id())
+
+
+@sched.job(queue=CLIENT)
+def add(a: int, b: int) -> Reply:
+    return begin(a + b)
+
+
+@sched.job(queue=CLIENT)
+async def twice() -> Reply:
+    return begin(2 * current_job().parent_result(add).value)
+
+
+@sched.job(queue=CLIENT)
+async def hold(gate: str) -> Reply:
+    reply = begin(0)
+    current_job().progress(50, "half")
+    try:
+        await gates[gate].wait()
+    except asyncio.CancelledError:
+        write(f"cancelled {current_job().id}")
+        raise
+    return reply
+
+
+@sched.job(queue=CLIENT, retry={"max_attempts": 1}, run_timeout="2s")
+def hang(gate: str) -> Reply:
+    reply = begin(0)
+    thread_gates[gate].wait()
+    return reply
+
+
+@sched.job(queue=CLIENT, retry={"max_attempts": 3, "delays": ["10ms"]})
+async def flaky(failures: int, permanent: bool) -> Reply:
+    reply = begin(current_job().attempt)
+    if reply.value <= failures:
+        raise (Fail if permanent else RuntimeError)(f"boom-{reply.value}")
+    return reply
+
+
+@sched.job(queue="tuned", **TUNING)
+def tuned() -> Reply:
+    return begin(0)
+
+
+@sched.job(name="python-tick", queue=CLIENT, **TUNING)
+def tick() -> Reply:
+    return begin(0)
+
+
+sched.schedule("python-tick", tick.prepare(), cron="0 4 1 1 *", time_zone="Europe/Berlin")
+DEFINITIONS = {each.type: each for each in (add, twice, hold, hang, flaky, tuned)}
+
+
+def definition_of(job):
+    options = {name: job.get(name) for name in ("id", "key", "queue", "delay")}
+    on_success = prepare(job["onSuccess"]) if "onSuccess" in job else None
+    return DEFINITIONS[job["type"]].using(**options, on_success=on_success)
+
+
+def prepare(job):
+    return definition_of(job).prepare(**job["payload"])
+
+
+def describe(job):
+    return {"state": job.state, "error": job.error}
+
+
+async def submit(job):
+    with trace.get_tracer(CLIENT).start_as_current_span("request"):
+        handle = await definition_of(job).submit(**job["payload"])
+        handles[handle.id] = handle
+        return {"id": handle.id, "duplicate": handle.duplicate, "trace": trace_id()}
+
+
+async def submit_many(jobs):
+    try:
+        results = await sched.submit_many(map(prepare, jobs))
+    except SubmitManyError as error:
+        results = error.results
+    return {"results": [each.reason if isinstance(each, SchedError) else each.id for each in results]}
+
+
+async def watch(id):
+    async for update in handles[id].watch():
+        if update.progress:
+            write(f"progress {id} {update.progress.percent} {update.progress.note}")
+    return describe(update)
+
+
+async def submit_in_turn(count):
+    for number in range(count):
+        await add.submit(number, 1)
+
+
+async def run(request):
+    match request:
+        case {"op": "submit", "job": job}:
+            return await submit(job)
+        case {"op": "submitMany", "jobs": jobs}:
+            return await submit_many(jobs)
+        case {"op": "set", "name": name, "job": job}:
+            return {"id": (await definition_of(job).set(name, **job["payload"])).id}
+        case {"op": "result", "id": id}:
+            return asdict(await handles[id].result())
+        case {"op": "wait", "id": id}:
+            return describe(await handles[id].wait())
+        case {"op": "watch", "id": id}:
+            return await watch(id)
+        case {"op": "cancel", "id": id}:
+            await handles[id].cancel()
+        case {"op": "cancelByKey", "name": name}:
+            await sched.cancel_by_key(name)
+        case {"op": "reschedule", "id": id, "delay": delay}:
+            await handles[id].reschedule(delay=delay)
+        case {"op": "batch", "name": name, "jobs": jobs, "job": follow_up}:
+            batch = await sched.open_batch(name, on_success=prepare(follow_up))
+            await batch.submit_many(map(prepare, jobs))
+            await batch.close()
+        case {"op": "waitBatch", "name": name}:
+            return {"succeeded": (await sched.batch(name).wait()).counts["SUCCEEDED"]}
+        case {"op": "open", "name": name}:
+            gates[name].set()
+            thread_gates[name].set()
+        case {"op": "load", "callers": callers, "jobsPerCaller": count}:
+            await asyncio.gather(*(submit_in_turn(count) for _ in range(callers)))
+        case _:
+            raise ValueError(f"Unknown request {request}.")
+    return {}
+
+
+async def respond(request):
+    try:
+        response = await run(request)
+    except JobFailedError as error:
+        response = describe(error.job)
+    except SchedError as error:
+        response = {"rejected": error.reason}
+    except Exception:
+        response = {"exception": traceback.format_exc()}
+    write(f"#{request['number']} {json.dumps(response)}")
+
+
+async def serve():
+    reader = asyncio.StreamReader()
+    await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), sys.stdin)
+    async with asyncio.TaskGroup() as tasks:
+        async for line in reader:
+            tasks.create_task(respond(json.loads(line)))
+        os._exit(1)
+
+
+async def main():
+    serving = asyncio.create_task(serve())
+    if sys.argv[1:] == ["--submit-only"]:
+        await serving
+    trace.set_tracer_provider(TracerProvider())
+
+    # The worker replaces the signal handler, but the event loop still learns of the signal from its wakeup descriptor.
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, write, "stopping")
+    await sched.worker(queues=[CLIENT], slots=2, stop_grace=0.5, heartbeat_interval=0.5).run()
+
+
+asyncio.run(main())
