@@ -13,7 +13,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 .DEFAULT_GOAL := help
 .PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
   test-kubernetes test-gray check sim mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
-  test-python wheel test-node node-client npm-package docs docs-reference format public-api sdk restore
+  bench-clients test-python test-node node-client packages docs docs-reference format public-api sdk restore
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
 # only, so that nodes and tests do not inherit them. The numbers are hexadecimal.
@@ -162,6 +162,13 @@ bench-smoke: build
 	@$(OUTPUT)/ClusterBench/release/cluster-bench compare --systems all --size smoke --chart artifacts/peers.svg \
 	  >artifacts/peers.log 2>&1 || { cat artifacts/peers.log; exit 1; }
 
+# Measure concurrent single submissions with the .NET, Python and Node.js clients: JOBS=100000 CALLERS=1000
+JOBS ?= 100000
+CALLERS ?= 1000
+bench-clients: build node-client
+	@SCHED_BENCH_JOBS=$(JOBS) SCHED_BENCH_CALLERS=$(CALLERS) $(OUTPUT)/Integration/release/Sched.Tests.Integration \
+	  -class "*.ClientBenchmark" -failSkips -showLiveOutput -noLogo
+
 # Measure one tenant's start latency during another tenant's spike.
 bench-tenants: build
 	@$(OUTPUT)/ClusterBench/release/cluster-bench tenants
@@ -188,21 +195,19 @@ publish: sdk ## Publish ReadyToRun programs: DIR=artifacts/sched
 	done
 	@cp deploy/*.service "$(DIR)"
 
-nuget: build ## Write the NuGet packages and .NET tools to artifacts/packages.
+# Write only the NuGet packages and .NET tools, which needs neither Python nor Node.js.
+nuget: build
 	@dotnet pack $(SOLUTION) --configuration Release --no-build --output artifacts/packages --verbosity quiet
 
-wheel: ## Write the Python package to artifacts/packages.
+packages: nuget node-client ## Write the NuGet, Python and npm packages to artifacts/packages.
 	@cd clients/python && python3 -m hatchling build --target wheel --directory ../../artifacts/packages
-
-npm-package: node-client ## Write the npm package to artifacts/packages.
-	@mkdir -p artifacts/packages
 	@npm pack ./clients/node --ignore-scripts --silent --pack-destination artifacts/packages
 
 # The same commit gives the same bytes everywhere: no path of this machine is in the programs, and all files have the
 # commit's time.
 dist: export CI := true
 dist: export SOURCE_DATE_EPOCH = $(shell git log -1 --format=%ct)
-dist: nuget ## Build and test all release packages in artifacts/dist.
+dist: packages ## Build and test all release packages in artifacts/dist.
 	@deploy/packages.sh artifacts/dist
 	@$(OUTPUT)/Integration/release/Sched.Tests.Integration -trait "Category=Packages" $(TRY)
 
@@ -212,11 +217,11 @@ test-kubernetes: build
 	  $(OUTPUT)/Integration/release/Sched.Tests.Integration -class "*.KubernetesTests" -failSkips -showLiveOutput
 
 RELEASE ?= $(shell git describe --tags --abbrev=0 2>/dev/null || echo HEAD)
-CLIENTS := $(patsubst %,-class "*.%",CommandLineTests ForeignClientTests PythonClientTests ShopTests)
+CLIENTS := $(patsubst %,-class "*.%",CommandLineTests ConformanceTests ForeignClientTests PythonClientTests ShopTests)
 # Test the clients of RELEASE (the last tag) against this build's server.
 test-clients: build
 	@rm -rf artifacts/release && git worktree prune && git worktree add --detach artifacts/release $(RELEASE)
-	@$(MAKE) --directory artifacts/release BUILT= build
+	@$(MAKE) --directory artifacts/release BUILT= build node-client
 	@cd artifacts/release && SCHED_NODE=$(CURDIR)/$(OUTPUT)/Server/release/schedd \
 	  $(OUTPUT)/Integration/release/Sched.Tests.Integration $(CLIENTS)
 	@git worktree remove --force artifacts/release

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Writes the packages of a release to the directory OUT: packages.sh OUT
-# 'make dist' calls it after 'make nuget', and sets SOURCE_DATE_EPOCH.
+# 'make dist' calls it after 'make packages', and sets SOURCE_DATE_EPOCH.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
@@ -33,11 +33,11 @@ schedctl() {
 }
 
 # The node brings its own .NET. schedctl is machine code, which can only be made for the system of this machine. For the
-# others it brings its own .NET, too. One machine is enough for these and for the packages of .NET.
+# others it brings its own .NET, too. One machine is enough for these and for the client packages.
 publish server/Server.csproj "$runtime" "$work/schedd" --self-contained --property:PublishReadyToRun=true
 schedctl "$runtime" --property:PublishAot=true
 if [[ $runtime == linux-x64 ]]; then
-    cp artifacts/packages/*."$version".nupkg "$out"
+    cp artifacts/packages/{*."$version".nupkg,schedclient-"$version"{-py3-none-any.whl,.tgz}} "$out"
     for other in osx-arm64 win-x64; do
         schedctl $other --self-contained --property:PublishReadyToRun=true --property:PublishReadyToRunComposite=false \
             --property:PublishSingleFile=true --property:EnableCompressionInSingleFile=true
