@@ -12,6 +12,8 @@
   href: alerts.md
 - name: Metrics
   href: metrics.md
+- name: Client features
+  href: clients.md
 - name: HTTP API
   href: http-api.md
 - name: HTTP routes and roles
