@@ -22,9 +22,11 @@ internal sealed class EmptySaveInterceptor : SaveChangesInterceptor
                 .ExecuteAsync(end => pending.SaveAsync(() => Task.FromResult(result), end), cancellationToken)
             : result;
 
+    // If changed entities remain, another interceptor has suppressed the save, and the operations must stay with them.
     private static PendingOperations? UnsavedOf(SaveChangesCompletedEventData save) =>
         save.EntitiesSavedCount == 0
         && save.Context?.GetService<PendingOperations>() is { IsEmpty: false, WasWritten: false } pending
+        && save.Context.ChangeTracker.Entries().All(static entry => entry.State == EntityState.Unchanged)
             ? pending
             : null;
 }

@@ -26,6 +26,9 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
     // How many of the first operations were written, but not accepted yet.
     private int _written;
 
+    // Whether the last save accepts its changes when it succeeds.
+    private bool _accepts;
+
     public bool IsEmpty => _operations.Count == 0;
 
     /// <summary>Whether the current <c>SaveChanges</c> has written the operations.</summary>
@@ -121,7 +124,7 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
         current.Context.SavingChanges -= OnSaving;
         current.Context.SavedChanges -= OnSaved;
         Clear();
-        (_jobs, _lease, WasWritten) = (null, _lease + 1, false);
+        (_jobs, _lease, _accepts, WasWritten) = (null, _lease + 1, false, false);
     }
 
     public Task ResetStateAsync(CancellationToken cancellationToken = default)
@@ -144,7 +147,16 @@ internal sealed partial class PendingOperations(ICurrentDbContext current, ILogg
         }
     }
 
-    private void OnSaving(object? sender, SavingChangesEventArgs save) => WasWritten = false;
+    private void OnSaving(object? sender, SavingChangesEventArgs save)
+    {
+        // A SavedChanges interceptor can start another save before OnSaved has accepted the first.
+        if (_accepts)
+        {
+            Accept();
+        }
+
+        (_accepts, WasWritten) = (save.AcceptAllChangesOnSuccess, false);
+    }
 
     private void OnSaved(object? sender, SavedChangesEventArgs save)
     {

@@ -67,6 +67,15 @@ public interface IJobClient : IJobWriter
     IAsyncEnumerable<JobInfo> WatchAsync(string id, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Returns a handle for a job that another request or process started. Its <c>WaitAsync</c> and <c>ResultAsync</c>
+    /// also wait for a job that is still in an outbox. They cannot detect a rollback or a wrong ID, so pass them a
+    /// token with a timeout. Its <c>WatchAsync</c> requires the job to exist.
+    /// </summary>
+    /// <typeparam name="TResult">The result type of the job's handler.</typeparam>
+    /// <param name="id">The job's ID.</param>
+    JobHandle<TResult> GetHandle<TResult>(string id);
+
+    /// <summary>
     /// Returns the job for a message without submitting it, for example for a follow-up:
     /// <c>job with { OnDead = jobs.JobFor(new ReleaseStock(17)) }</c>.
     /// </summary>

@@ -125,6 +125,12 @@ internal sealed class JobClient(
         }
     }
 
+    public JobHandle<TResult> GetHandle<TResult>(string id)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(id);
+        return new JobHandle<TResult>(client, id, devNode.Found, settings.Json);
+    }
+
     public JobRequest JobFor(object message)
     {
         ArgumentNullException.ThrowIfNull(message);

@@ -33,12 +33,12 @@ internal sealed class Outbox(
         return new OutboxOperation(job.Id!, client.PrepareSubmit(job), key)
         {
             HasGeneratedId = request.Id is null,
-            UniqueKey = job.Unique?.Key,
+            Job = job,
         };
     }
 
     public OutboxOperation NewCancel(string key) =>
-        new($"cancel {key} {NewId()}", SchedClient.PrepareCancelByKey(key), HashOf("job", key));
+        new($"cancel {key} {NewId()}", SchedClient.PrepareCancelByKey(key), HashOf("job", key)) { IsCancel = true };
 
     public OutboxOperation NewPut(ScheduleRequest schedule) => new(
         $"put-schedule {schedule.Name} {NewId()}",
@@ -46,7 +46,10 @@ internal sealed class Outbox(
         HashOf("schedule", schedule.Name));
 
     public OutboxOperation NewDelete(string name) =>
-        new($"delete-schedule {name} {NewId()}", SchedClient.PrepareDeleteSchedule(name), HashOf("schedule", name));
+        new($"delete-schedule {name} {NewId()}", SchedClient.PrepareDeleteSchedule(name), HashOf("schedule", name))
+        {
+            IsCancel = true,
+        };
 
     /// <summary>Adds operations to a database transaction.</summary>
     public Task WriteAsync(
@@ -160,6 +163,20 @@ internal sealed class Outbox(
     private static Task<T> RunAsync<T>(Func<Task<T>> call, bool isAsync) =>
         isAsync ? call() : Task.FromResult(Task.Run(call).GetAwaiter().GetResult());
 
+    // Leaves out a key's operations whose earlier write was not rolled back, such as after a lost commit response. The
+    // cluster would reject the same job ID with a new version. It drops a repeated job without a version by itself.
+    private static async Task<IEnumerable<OutboxOperation>> UnwrittenAsync(
+        OutboxTable table, List<OutboxOperation> operations, CancellationToken cancellationToken)
+    {
+        if (operations[0].KeyHash is not { } key || operations.TrueForAll(static each => each.Receipt is null))
+        {
+            return operations;
+        }
+
+        var (id, version) = await table.ReadLastOperationAsync(key, cancellationToken);
+        return operations.Skip(operations.FindIndex(each => each.Id == id && each.Receipt?.Version == version) + 1);
+    }
+
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
 
     // Keys are stored as hashes, because the default collations of MySQL and SQL Server ignore case and trailing
@@ -190,12 +207,16 @@ internal sealed class Outbox(
                 : RunAsync(() => database.CreateAsync(cancellationToken), isAsync));
         }
 
-        // All transactions lock keys in the same order, which prevents deadlocks. The sort is stable, so the operations
-        // of one key, and those without a key, stay in order.
-        foreach (var operation in operations.OrderBy(static each => each.KeyHash, StringComparer.Ordinal))
+        // All transactions lock keys in the same order, which prevents deadlocks. The operations of one key, and those
+        // without a key, stay in order.
+        var keys = operations.GroupBy(static each => each.KeyHash);
+        foreach (var key in keys.OrderBy(static each => each.Key, StringComparer.Ordinal))
         {
-            var (transactionId, version) = await table.AddAsync(operation, cancellationToken);
-            operation.Receipt = new OutboxReceipt(database, transactionId, hasEnded, version);
+            foreach (var operation in await UnwrittenAsync(table, [.. key], cancellationToken))
+            {
+                var (position, transactionId, version) = await table.AddAsync(operation, cancellationToken);
+                operation.Receipt = new OutboxReceipt(database, position, transactionId, hasEnded, version);
+            }
         }
 
         database.Signal();

@@ -47,7 +47,7 @@ internal sealed class OutboxArrival(SchedClient client, OutboxOperation operatio
         }
 
         var (isWaiting, rejection, keyVersion) = await receipt.Database.UseAsync(
-            table => table.InspectAsync(operation, cancellationToken), cancellationToken);
+            table => table.InspectAsync(operation, receipt.Position, cancellationToken), cancellationToken);
         if (isWaiting)
         {
             return false;
@@ -65,14 +65,20 @@ internal sealed class OutboxArrival(SchedClient client, OutboxOperation operatio
     {
         try
         {
-            await client.GetAsync(operation.Id, cancellationToken);
-            return true;
+            return IsSameJob(await client.GetAsync(operation.Id, cancellationToken));
         }
         catch (SchedException error) when (error.Reason == ErrorReasons.JobNotFound)
         {
             return false;
         }
     }
+
+    // After a rollback, an ID that the caller chose may belong to a different job. The cluster omits a payload that was
+    // deleted, or that the caller may not read.
+    private bool IsSameJob(JobInfo found) =>
+        operation is not { HasGeneratedId: false, Job: { } job }
+        || found.IsDeleted
+        || (found.Type == job.Type && (found.Payload.IsEmpty || found.Payload.Span.SequenceEqual(job.Payload.Span)));
 
     // A rollback also undoes the key's new version. A unique key without a version leaves no such evidence.
     private JobNotSubmittedException Explain(OutboxReceipt receipt, long keyVersion) => operation switch

@@ -18,8 +18,14 @@ public sealed class OutboxOperation
 
     internal bool HasGeneratedId { get; init; }
 
+    /// <summary>Whether the operation cancels a key's jobs or deletes a schedule.</summary>
+    internal bool IsCancel { get; init; }
+
+    /// <summary>The job that the operation submits; null if it submits none.</summary>
+    internal JobRequest? Job { get; init; }
+
     /// <summary>The job's unique key; null if it has none.</summary>
-    internal string? UniqueKey { get; init; }
+    internal string? UniqueKey => Job?.Unique?.Key;
 
     /// <summary>Where the operation was last written; null until then.</summary>
     internal OutboxReceipt? Receipt { get; set; }
@@ -30,7 +36,9 @@ public sealed class OutboxOperation
 
 /// <summary>Identifies the transaction in which an operation was written.</summary>
 /// <param name="Database">The database.</param>
+/// <param name="Position">The position of the operation's row.</param>
 /// <param name="TransactionId">The database's ID of the transaction; 0 if the dialect has none.</param>
 /// <param name="HasEnded">Whether the transaction has ended. It is used only if there is no transaction ID.</param>
 /// <param name="Version">The operation's version; 0 if it is unordered.</param>
-internal sealed record OutboxReceipt(OutboxDatabase Database, long TransactionId, Func<bool> HasEnded, long Version);
+internal sealed record OutboxReceipt(
+    OutboxDatabase Database, long Position, long TransactionId, Func<bool> HasEnded, long Version);

@@ -23,28 +23,14 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     private bool _hasBegun;
 
     /// <summary>
-    /// Submits the oldest jobs and returns their count. A permanently rejected job stays in the table with the reason,
-    /// and does not block the others.
+    /// Submits the oldest jobs that the cluster has room for, and returns their count. A permanently rejected job stays
+    /// in the table with the reason, and does not block the others.
     /// </summary>
-    /// <exception cref="SchedException">The cluster is not accepting jobs right now.</exception>
+    /// <exception cref="SchedException">The cluster is not accepting any of the jobs right now.</exception>
     public async Task<int> RelayAsync(CancellationToken cancellationToken)
     {
-        SchedException? delay = null;
-        var count = await database.UseAsync(
-            async table =>
-            {
-                if (!_hasBegun)
-                {
-                    await BeginAsync(table, cancellationToken);
-                }
-
-                var rows = await table.ReadAsync(cancellationToken);
-                delay = rows.Count > 0 ? await SubmitAsync(table, rows, cancellationToken) : null;
-                return rows.Count;
-            },
-            cancellationToken);
-        _hasBegun = true;
-        return delay is null ? count : throw delay;
+        var (count, delay) = await SweepAsync(cancellationToken);
+        return count > 0 || delay is null ? count : throw delay;
     }
 
     /// <summary>Relays jobs until the application stops.</summary>
@@ -53,9 +39,9 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         var pause = PauseMin;
         while (!cancellationToken.IsCancellationRequested)
         {
-            var count = await TryRelayAsync();
+            var (count, hasFailed) = await TryRelayAsync();
             pause = count > 0 ? PauseMin : TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, PauseMax.Ticks));
-            if (database.RelayError is not null)
+            if (hasFailed)
             {
                 // Back off after an error, even if new jobs are added in the meantime.
                 await WaitAsync(pause, cancellationToken);
@@ -69,7 +55,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
         // The application is stopping. Submit the remaining outbox jobs now, because the next startup may be much
         // later.
-        while (await TryRelayAsync() > 0)
+        while ((await TryRelayAsync()).Count > 0)
         {
         }
     }
@@ -100,6 +86,47 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         }
     }
 
+    /// <summary>
+    /// Relays one page of rows. If rows must wait for capacity, it continues to the end of the table, because a later
+    /// row may be the cancel that frees it. Returns how many rows were settled, and why others must wait.
+    /// </summary>
+    private async Task<(int Count, SchedException? Delay)> SweepAsync(CancellationToken cancellationToken)
+    {
+        var (count, after) = (0, 0L);
+        SchedException? delay = null;
+        Page page;
+        do
+        {
+            page = await database.UseAsync(table => RelayPageAsync(table, after, cancellationToken), cancellationToken);
+            _hasBegun = true;
+            (count, after, delay) = (count + page.Settled, page.LastPosition, page.Delay ?? delay);
+        }
+        while (page.IsFull && IsOutOfCapacity(delay));
+
+        return (count, delay);
+    }
+
+    private async Task<Page> RelayPageAsync(OutboxTable table, long after, CancellationToken cancellationToken)
+    {
+        if (!_hasBegun)
+        {
+            await BeginAsync(table, cancellationToken);
+        }
+
+        var rows = await table.ReadAsync(after, cancellationToken);
+        if (rows.Count == 0)
+        {
+            return default;
+        }
+
+        var delays = await SubmitAsync(table, rows, cancellationToken);
+        return new Page(
+            rows.Count - delays.Count,
+            rows[^1].Position,
+            rows.Count == OutboxSql.RowsPerReadMax,
+            delays.Find(static error => !IsOutOfCapacity(error)) ?? delays.FirstOrDefault());
+    }
+
     private async Task BeginAsync(OutboxTable table, CancellationToken cancellationToken)
     {
         // Retry rejected jobs at startup, because the cause has often been fixed by then.
@@ -115,11 +142,11 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         }
     }
 
-    /// <summary>Submits the rows. Returns the transient error if some jobs must be retried later.</summary>
-    private async Task<SchedException?> SubmitAsync(
+    /// <summary>Submits the rows. Returns the transient error of each row that must be retried later.</summary>
+    private async Task<List<SchedException>> SubmitAsync(
         OutboxTable table, List<OutboxRow> rows, CancellationToken cancellationToken)
     {
-        SchedException? delay = null;
+        var delays = new List<SchedException>();
         var done = rows.FindAll(static row => row.IsSuperseded);
         var current = rows.FindAll(static row => !row.IsSuperseded);
         foreach (var (row, first) in current.Zip(await SendAsync(current, cancellationToken)))
@@ -137,7 +164,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             }
             else
             {
-                delay = error;
+                delays.Add(error);
             }
         }
 
@@ -146,7 +173,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             await table.RemoveAsync(done, cancellationToken);
         }
 
-        return delay;
+        return delays;
     }
 
     private Task<IReadOnlyList<SchedException?>> SendAsync(List<OutboxRow> rows, CancellationToken cancellationToken) =>
@@ -165,36 +192,47 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             or ErrorCode.Unauthenticated),
     };
 
-    private async Task<int> TryRelayAsync()
+    /// <summary>Whether the cluster has no room for this operation, but may accept others.</summary>
+    private static bool IsOutOfCapacity(SchedException? error) => error?.Reason
+        is ErrorReasons.QuotaExceeded or ErrorReasons.LimitReached or ErrorReasons.DiskFull or ErrorReasons.MemoryFull;
+
+    private async Task<(int Count, bool HasFailed)> TryRelayAsync()
     {
         try
         {
             // Pass no cancellation token: every database and cluster call has its own timeout, so shutdown can wait for
             // them.
-            var count = await RelayAsync(CancellationToken.None);
-            if (database.RelayError is not null)
-            {
-                database.RelayError = null;
-                Log.Continues(log);
-            }
-
-            return count;
+            var (count, delay) = await SweepAsync(CancellationToken.None);
+            Report(delay?.Message);
+            return (count, delay is not null && !IsOutOfCapacity(delay));
         }
         catch (Exception error)
         {
             // The cluster or the database is unreachable. This must not take down the application.
-            if (database.RelayError is null)
-            {
-                Log.Waits(log, error.Message);
-            }
-
-            database.RelayError = error.Message;
-            return 0;
+            Report(error.Message);
+            return (0, true);
         }
+    }
+
+    private void Report(string? error)
+    {
+        if (error is not null && database.RelayError is null)
+        {
+            Log.Waits(log, error);
+        }
+        else if (error is null && database.RelayError is not null)
+        {
+            Log.Continues(log);
+        }
+
+        database.RelayError = error;
     }
 
     private static async Task WaitAsync(TimeSpan time, CancellationToken cancellationToken) =>
         await Task.Delay(time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    /// <summary>The outcome of one read. A row is settled once it is deleted or marked as rejected.</summary>
+    private readonly record struct Page(int Settled, long LastPosition, bool IsFull, SchedException? Delay);
 
     private static partial class Log
     {

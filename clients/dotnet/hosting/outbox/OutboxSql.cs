@@ -17,18 +17,12 @@ internal sealed record OutboxSql
 
     public const string Retry = "UPDATE sched_outbox SET rejected = NULL WHERE position = @position";
 
-    public const string CountRejected = """
-        SELECT COUNT(*), COALESCE(MIN(rejected), '') FROM sched_outbox
-        WHERE namespace = @namespace AND rejected IS NOT NULL
-        """;
-
-    public const string CountForeign =
-        "SELECT COUNT(*), COALESCE(MIN(namespace), '') FROM sched_outbox WHERE namespace <> @namespace";
-
     public const string Inspect = $"""
         SELECT COUNT(*) - COUNT(rejected), MIN(rejected), COALESCE({KeyVersion}, 0)
-        FROM sched_outbox WHERE namespace = @namespace AND id = @id
+        FROM sched_outbox WHERE position = @position AND id = @id
         """;
+
+    public const string ReadLastOperation = "SELECT id, version FROM sched_outbox_versions WHERE key_hash = @key";
 
     public const string RemoveVersion =
         "DELETE FROM sched_outbox_versions WHERE key_hash = @key AND version = @version";
@@ -41,18 +35,6 @@ internal sealed record OutboxSql
 
     private const string KeyVersion = "(SELECT version FROM sched_outbox_versions WHERE key_hash = @key)";
 
-    // The relay deletes a superseded row instead of sending it, even a rejected one. The cluster may have forgotten
-    // the later version by now, and would revive a cancelled job.
-    private const string IsSuperseded = """
-        EXISTS (SELECT 1 FROM sched_outbox_versions latest
-            WHERE latest.key_hash = sched_outbox.key_hash AND latest.version > sched_outbox.version)
-        """;
-
-    private const string Columns = $"position, id, operation, version, CASE WHEN {IsSuperseded} THEN 1 ELSE 0 END";
-
-    private const string Waiting =
-        $"WHERE namespace = @namespace AND (rejected IS NULL OR {IsSuperseded}) ORDER BY position";
-
     // Leaves out jobs that were rejected for reusing a job ID. Retrying those would succeed once the original job's
     // retention expires, and would run the job a second time.
     private const string Retryable = "WHERE namespace = @namespace AND rejected NOT LIKE 'JOB_ID_REUSED%'";
@@ -64,47 +46,64 @@ internal sealed record OutboxSql
     public required string Now { get; init; }
 
     /// <summary>
-    /// Locks the row of <c>@key</c> until the transaction ends, and raises its version. <c>{now}</c> stands for
-    /// <see cref="Now"/>.
+    /// Locks the row of <c>@key</c> until the transaction ends, raises its version, and stores the operation's ID.
+    /// <c>{now}</c> stands for <see cref="Now"/>.
     /// </summary>
     public required string RaiseVersion { get; init; }
 
     /// <summary>
-    /// Deletes the undelivered rows of <c>@key</c>. It skips rows that a relay has locked, because the relay may be
-    /// waiting for an unreachable cluster. The relay deletes what is left.
+    /// Deletes the undelivered rows of <c>@key</c>, except cancels. It skips rows that a relay has locked, because the
+    /// relay may be waiting for an unreachable cluster. The relay deletes what is left.
     /// </summary>
     public required string RemoveOlder { get; init; }
 
     /// <summary>An expression for the current transaction's ID. Default: 0, for a dialect that has none.</summary>
     public string TransactionId { get; init; } = "0";
 
-    /// <summary>Inserts an unordered operation, and returns the transaction's ID and the version 0.</summary>
+    /// <summary>Follows an INSERT, and starts a result whose first column is the new row's position.</summary>
+    public required string ReturnPosition { get; init; }
+
+    /// <summary>A table hint for a dialect whose plain reads would wait for open transactions.</summary>
+    public string ReadHint { get; init; } = "";
+
+    /// <summary>The table hint and the final clause that lock a query's rows, and skip those already locked.</summary>
+    public (string Hint, string Clause) Lock { get; init; } = ("", "");
+
+    /// <summary>Inserts an unordered operation. Returns its position, the transaction's ID and the version 0.</summary>
     public string Add => $"""
-        INSERT INTO sched_outbox (namespace, id, operation, version) VALUES (@namespace, @id, @operation, 0);
-        SELECT {TransactionId}, 0
+        INSERT INTO sched_outbox (namespace, id, operation, version, is_cancel)
+        VALUES (@namespace, @id, @operation, 0, 0) {ReturnPosition}, {TransactionId}, 0
         """;
 
-    /// <summary>Inserts the next operation of a key, and returns the transaction's ID and the version.</summary>
+    /// <summary>Inserts a key's next operation. Returns its position, the transaction's ID and the version.</summary>
     public string AddOrdered => $"""
         {RaiseVersion.Replace("{now}", Now, StringComparison.Ordinal)}
         {RemoveOlder}
-        INSERT INTO sched_outbox (namespace, id, operation, key_hash, version)
-        VALUES (@namespace, @id, @operation, @key, {KeyVersion});
-        SELECT {TransactionId}, {KeyVersion}
+        INSERT INTO sched_outbox (namespace, id, operation, key_hash, version, is_cancel)
+        VALUES (@namespace, @id, @operation, @key, {KeyVersion}, @cancel)
+        {ReturnPosition}, {TransactionId}, {KeyVersion}
         """;
+
+    public string CountRejected => $"""
+        SELECT COUNT(*), COALESCE(MIN(rejected), '') FROM sched_outbox {ReadHint}
+        WHERE namespace = @namespace AND rejected IS NOT NULL
+        """;
+
+    public string CountForeign =>
+        $"SELECT COUNT(*), COALESCE(MIN(namespace), '') FROM sched_outbox {ReadHint} WHERE namespace <> @namespace";
 
     /// <summary>
     /// Reads the positions of the rejected rows to retry. Like <see cref="Read"/>, it never waits for a row lock while
     /// it holds another.
     /// </summary>
-    public string ReadRejected { get; init; } = $"SELECT position FROM sched_outbox {Retryable}";
+    public string ReadRejected => $"SELECT position FROM sched_outbox {Lock.Hint} {Retryable} {Lock.Clause}";
 
     /// <summary>The text before and after a query's columns and clauses that limits its rows.</summary>
     public (string Before, string After) Limit { get; init; } = ("", $"LIMIT {RowsPerReadMax}");
 
     /// <summary>Reads old versions. A key keeps its version as long as it has a row in the outbox.</summary>
     public string ReadOldVersions => $"""
-        SELECT {Limit.Before} key_hash, version FROM sched_outbox_versions
+        SELECT {Limit.Before} key_hash, version FROM sched_outbox_versions {ReadHint}
         WHERE version < {Now} - {VersionRetentionMicroseconds}
         AND NOT EXISTS (SELECT 1 FROM sched_outbox WHERE sched_outbox.key_hash = sched_outbox_versions.key_hash)
         {Limit.After}
@@ -134,21 +133,31 @@ internal sealed record OutboxSql
     /// <summary>Queries <see cref="Place"/> and <see cref="Exists"/> in one round trip.</summary>
     public string Find => $"SELECT ({Place}), ({Exists})";
 
-    /// <summary>Reads the oldest rows of a namespace that are waiting or superseded.</summary>
-    public required string Read { get; init; }
+    /// <summary>SQL that runs before <see cref="Read"/>. Default: empty.</summary>
+    public string BeforeRead { get; init; } = "";
+
+    /// <summary>Reads a namespace's oldest rows after position <c>@after</c> that are ready or superseded.</summary>
+    public string Read => $"""
+        {BeforeRead}
+        SELECT {Limit.Before} position, id, operation, version, CASE WHEN {IsSuperseded} THEN 1 ELSE 0 END
+        FROM sched_outbox {Lock.Hint}
+        WHERE namespace = @namespace AND position > @after AND ({IsReady} OR {IsSuperseded})
+        ORDER BY position {Limit.After} {Lock.Clause}
+        """;
 
     /// <summary>
     /// Whether <see cref="Read"/> locks the rows until its transaction ends, skipping rows that are already locked. If
     /// false, several relays may submit the same rows, and the cluster drops the duplicates.
     /// </summary>
-    public bool LocksRows { get; init; }
+    public bool LocksRows => Lock is not ("", "");
 
     // The PostgreSQL dialect. An advisory lock serializes concurrent CREATE TABLE statements, which would otherwise
     // conflict. The idle timeout releases the row locks if a relay's machine dies before it commits.
     public static OutboxSql PostgreSql { get; } = new()
     {
         Tables = """
-            CREATE TABLE IF NOT EXISTS sched_outbox_versions (key_hash TEXT PRIMARY KEY, version BIGINT NOT NULL);
+            CREATE TABLE IF NOT EXISTS sched_outbox_versions (
+                key_hash TEXT PRIMARY KEY, version BIGINT NOT NULL, id TEXT NOT NULL);
             CREATE TABLE IF NOT EXISTS sched_outbox (
                 position BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
                 namespace TEXT NOT NULL,
@@ -156,26 +165,28 @@ internal sealed record OutboxSql
                 operation BYTEA NOT NULL,
                 key_hash TEXT,
                 version BIGINT NOT NULL,
+                is_cancel SMALLINT NOT NULL,
                 rejected TEXT,
                 UNIQUE (key_hash, position));
             """,
         Now = "(EXTRACT(EPOCH FROM clock_timestamp()) * 1000000)::bigint",
         RaiseVersion = """
-            INSERT INTO sched_outbox_versions (key_hash, version) VALUES (@key, {now}) ON CONFLICT (key_hash)
-            DO UPDATE SET version = GREATEST(sched_outbox_versions.version + 1, EXCLUDED.version);
+            INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, {now}, @id) ON CONFLICT (key_hash)
+            DO UPDATE SET version = GREATEST(sched_outbox_versions.version + 1, EXCLUDED.version), id = @id;
             """,
 
         // At a higher isolation level, a row that the relay has just deleted would cause a serialization failure.
         RemoveOlder = """
             DELETE FROM sched_outbox WHERE position IN (
                 SELECT position FROM sched_outbox
-                WHERE key_hash = @key AND current_setting('transaction_isolation') = 'read committed'
+                WHERE key_hash = @key AND is_cancel = 0 AND current_setting('transaction_isolation') = 'read committed'
                 FOR UPDATE SKIP LOCKED);
             """,
 
         // Npgsql reuses its transaction objects, so only the server can tell whether a transaction has ended.
         TransactionId = "txid_current()",
-        ReadRejected = $"SELECT position FROM sched_outbox {Retryable} FOR UPDATE SKIP LOCKED",
+        ReturnPosition = "RETURNING position",
+        Lock = ("", "FOR UPDATE SKIP LOCKED"),
         BeforeTable = "SELECT pg_advisory_xact_lock(hashtext('sched_outbox'));",
         Exists = "SELECT COUNT(to_regclass('sched_outbox'))",
         Place = """
@@ -183,12 +194,7 @@ internal sealed record OutboxSql
                 (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('sched_outbox')),
                 quote_ident(current_schema()))
             """,
-        Read = $"""
-            SET LOCAL idle_in_transaction_session_timeout = '30s';
-            SELECT {Columns} FROM sched_outbox
-            {Waiting} LIMIT {RowsPerReadMax} FOR UPDATE SKIP LOCKED
-            """,
-        LocksRows = true,
+        BeforeRead = "SET LOCAL idle_in_transaction_session_timeout = '30s';",
     };
 
     // The SQL Server dialect. Rows locked by a relay whose machine dies are soon released, because SQL Server detects a
@@ -197,7 +203,7 @@ internal sealed record OutboxSql
     {
         Tables = """
             IF OBJECT_ID('sched_outbox_versions') IS NULL CREATE TABLE sched_outbox_versions (
-                key_hash NCHAR(64) PRIMARY KEY, version BIGINT NOT NULL);
+                key_hash NCHAR(64) PRIMARY KEY, version BIGINT NOT NULL, id NVARCHAR(MAX) NOT NULL);
             IF OBJECT_ID('sched_outbox') IS NULL CREATE TABLE sched_outbox (
                 position BIGINT IDENTITY PRIMARY KEY,
                 namespace NVARCHAR(MAX) NOT NULL,
@@ -205,6 +211,7 @@ internal sealed record OutboxSql
                 operation VARBINARY(MAX) NOT NULL,
                 key_hash NCHAR(64) INDEX sched_outbox_key,
                 version BIGINT NOT NULL,
+                is_cancel SMALLINT NOT NULL,
                 rejected NVARCHAR(MAX));
             """,
         Now = "DATEDIFF_BIG(MICROSECOND, CAST('1970-01-01' AS DATETIME2), SYSUTCDATETIME())",
@@ -212,21 +219,22 @@ internal sealed record OutboxSql
             MERGE sched_outbox_versions WITH (HOLDLOCK) AS stored
             USING (SELECT @key AS key_hash, {now} AS version) AS clock ON stored.key_hash = clock.key_hash
             WHEN MATCHED THEN
-                UPDATE SET version = IIF(stored.version < clock.version, clock.version, stored.version + 1)
-            WHEN NOT MATCHED THEN INSERT (key_hash, version) VALUES (clock.key_hash, clock.version);
+                UPDATE SET version = IIF(stored.version < clock.version, clock.version, stored.version + 1), id = @id
+            WHEN NOT MATCHED THEN INSERT (key_hash, version, id) VALUES (clock.key_hash, clock.version, @id);
             """,
-        RemoveOlder = "DELETE FROM sched_outbox WITH (READPAST, READCOMMITTEDLOCK) WHERE key_hash = @key;",
-        ReadRejected = $"SELECT position FROM sched_outbox WITH (UPDLOCK, ROWLOCK, READPAST) {Retryable}",
+        RemoveOlder =
+            "DELETE FROM sched_outbox WITH (READPAST, READCOMMITTEDLOCK) WHERE key_hash = @key AND is_cancel = 0;",
+        ReturnPosition = "; SELECT SCOPE_IDENTITY()",
+
+        // A skipped version only makes the relay send a row that the cluster then orders. An older cancel is skipped
+        // only while a relay deletes or updates it, because transactions never delete cancels.
+        ReadHint = "WITH (READPAST, READCOMMITTEDLOCK)",
+        Lock = ("WITH (UPDLOCK, ROWLOCK, READPAST)", ""),
         Limit = ($"TOP ({RowsPerReadMax})", ""),
         BeforeTable = "EXEC sp_getapplock @Resource = 'sched_outbox', @LockMode = 'Exclusive';",
         RequireTransaction = "IF @@TRANCOUNT = 0 THROW 50000, 'The transaction has ended.', 1;",
         Exists = "SELECT COUNT(OBJECT_ID('sched_outbox'))",
         Place = "SELECT DB_NAME() + '.' + COALESCE(OBJECT_SCHEMA_NAME(OBJECT_ID('sched_outbox')), SCHEMA_NAME())",
-        Read = $"""
-            SELECT TOP ({RowsPerReadMax}) {Columns}
-            FROM sched_outbox WITH (UPDLOCK, ROWLOCK, READPAST) {Waiting}
-            """,
-        LocksRows = true,
     };
 
     // The MySQL dialect. It uses no row locks, because MySQL would hold the locks of a dead client for hours. The read
@@ -235,7 +243,8 @@ internal sealed record OutboxSql
     {
         Tables = """
             CREATE TABLE IF NOT EXISTS sched_outbox_versions (
-                key_hash CHAR(64) PRIMARY KEY, version BIGINT NOT NULL) ENGINE InnoDB CHARACTER SET utf8mb4;
+                key_hash CHAR(64) PRIMARY KEY, version BIGINT NOT NULL, id TEXT NOT NULL)
+                ENGINE InnoDB CHARACTER SET utf8mb4;
             CREATE TABLE IF NOT EXISTS sched_outbox (
                 position BIGINT AUTO_INCREMENT PRIMARY KEY,
                 namespace TEXT NOT NULL,
@@ -243,12 +252,14 @@ internal sealed record OutboxSql
                 operation MEDIUMBLOB NOT NULL,
                 key_hash CHAR(64),
                 version BIGINT NOT NULL,
-                rejected TEXT) ENGINE InnoDB CHARACTER SET utf8mb4;
+                is_cancel SMALLINT NOT NULL,
+                rejected TEXT,
+                INDEX (key_hash)) ENGINE InnoDB CHARACTER SET utf8mb4;
             """,
         Now = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6))",
         RaiseVersion = """
-            INSERT INTO sched_outbox_versions (key_hash, version) VALUES (@key, {now})
-            ON DUPLICATE KEY UPDATE version = GREATEST(version + 1, {now});
+            INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, {now}, @id)
+            ON DUPLICATE KEY UPDATE version = GREATEST(version + 1, {now}), id = @id;
             """,
 
         // The relay deletes all older rows. Here a DELETE would take gap locks, and deadlock with other keys' inserts.
@@ -259,7 +270,8 @@ internal sealed record OutboxSql
             WHERE table_schema = DATABASE() AND table_name = 'sched_outbox'
             """,
         Place = "SELECT DATABASE()",
-        Read = $"SET TRANSACTION ISOLATION LEVEL READ COMMITTED; {ReadWithoutLocks}",
+        ReturnPosition = "; SELECT LAST_INSERT_ID()",
+        BeforeRead = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED;",
     };
 
     // The SQLite dialect. AUTOINCREMENT prevents a new row from reusing a deleted row's position, in which case a slow
@@ -267,7 +279,8 @@ internal sealed record OutboxSql
     public static OutboxSql Sqlite { get; } = new()
     {
         Tables = """
-            CREATE TABLE IF NOT EXISTS sched_outbox_versions (key_hash TEXT PRIMARY KEY, version INTEGER NOT NULL);
+            CREATE TABLE IF NOT EXISTS sched_outbox_versions (
+                key_hash TEXT PRIMARY KEY, version INTEGER NOT NULL, id TEXT NOT NULL);
             CREATE TABLE IF NOT EXISTS sched_outbox (
                 position INTEGER PRIMARY KEY AUTOINCREMENT,
                 namespace TEXT NOT NULL,
@@ -275,29 +288,39 @@ internal sealed record OutboxSql
                 operation BLOB NOT NULL,
                 key_hash TEXT,
                 version INTEGER NOT NULL,
+                is_cancel SMALLINT NOT NULL,
                 rejected TEXT,
                 UNIQUE (key_hash, position));
             """,
         Now = "CAST((julianday('now') - 2440587.5) * 86400000000 AS INTEGER)",
         RaiseVersion = """
-            INSERT INTO sched_outbox_versions (key_hash, version) VALUES (@key, {now}) ON CONFLICT (key_hash)
-            DO UPDATE SET version = MAX(version + 1, excluded.version);
+            INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, {now}, @id) ON CONFLICT (key_hash)
+            DO UPDATE SET version = MAX(version + 1, excluded.version), id = @id;
             """,
-        RemoveOlder = "DELETE FROM sched_outbox WHERE key_hash = @key;",
+        RemoveOlder = "DELETE FROM sched_outbox WHERE key_hash = @key AND is_cancel = 0;",
         Exists = "SELECT COUNT(*) FROM sqlite_master WHERE name = 'sched_outbox'",
         Place = "SELECT file FROM pragma_database_list WHERE name = 'main'",
-        Read = ReadWithoutLocks,
+        ReturnPosition = "; SELECT last_insert_rowid()",
     };
 
-    private static string ReadWithoutLocks =>
-        $"SELECT {Columns} FROM sched_outbox {Waiting} LIMIT {RowsPerReadMax}";
+    // The relay deletes a superseded row instead of sending it, even a rejected one. The cluster may have forgotten
+    // the later version by now, and would revive a cancelled job. A waiting cancel is superseded only by another
+    // cancel, because a later set may be rejected, and does not stop a running job.
+    private string IsSuperseded => $"""
+        (((is_cancel = 0 OR rejected IS NOT NULL) AND EXISTS (SELECT 1 FROM sched_outbox_versions latest {ReadHint}
+            WHERE latest.key_hash = sched_outbox.key_hash AND latest.version > sched_outbox.version))
+        OR (is_cancel = 1 AND {HasCancel(">")}))
+        """;
+
+    // A row waits for its key's older cancels, which the cluster would ignore after a higher version.
+    private string IsReady => $"(rejected IS NULL AND NOT {HasCancel("<")})";
 
     /// <summary>
     /// Returns a statement that deletes rows by position and job ID. Each job ID is a parameter named after its row's
     /// position, such as <c>@id7</c>.
     /// </summary>
-    public static string Remove(long[] positions) =>
-        $"DELETE FROM sched_outbox WHERE position IN ({string.Join(',', positions)}) "
+    public string Remove(long[] positions) =>
+        $"DELETE FROM sched_outbox {ReadHint} WHERE position IN ({string.Join(',', positions)}) "
         + $"AND id IN ({string.Join(',', positions.Select(static position => $"@id{position}"))})";
 
     /// <summary>
@@ -334,4 +357,9 @@ internal sealed record OutboxSql
         using var command = connection.CreateCommand();
         return command.CreateParameter().GetType().Name.Replace("Parameter", "", StringComparison.Ordinal);
     }
+
+    private string HasCancel(string comparison) => $"""
+        EXISTS (SELECT 1 FROM sched_outbox other {ReadHint} WHERE other.key_hash = sched_outbox.key_hash
+            AND other.is_cancel = 1 AND other.version {comparison} sched_outbox.version)
+        """;
 }

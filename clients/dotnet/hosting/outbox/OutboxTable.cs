@@ -12,7 +12,7 @@ namespace Sched.Hosting;
 /// </param>
 /// <param name="Id">The ID of the operation.</param>
 /// <param name="Operation">The operation and its version.</param>
-/// <param name="IsSuperseded">Whether a later operation on the same key has committed.</param>
+/// <param name="IsSuperseded">Whether a later operation on the same key has made this one unnecessary.</param>
 internal sealed record OutboxRow(long Position, string Id, PreparedOperation Operation, bool IsSuperseded);
 
 /// <summary>The location of the outbox table, as resolved by a database connection.</summary>
@@ -49,26 +49,41 @@ internal sealed class OutboxTable(
         QueryAsync(_sql.BeforeTable + _sql.Tables, cancellationToken);
 
     /// <summary>Inserts an operation. If it has a key, first locks the key's row and raises its version.</summary>
-    public async Task<(long TransactionId, long Version)> AddAsync(
+    public async Task<(long Position, long TransactionId, long Version)> AddAsync(
         OutboxOperation operation, CancellationToken cancellationToken)
     {
         var guard = transaction is null ? _sql.RequireTransaction : "";
         (string, object)[] row = [Namespace, ("@id", operation.Id), ("@operation", operation.Prepared.Bytes.ToArray())];
         var added = await (operation.KeyHash is { } key
-            ? QueryAsync(guard + _sql.AddOrdered, cancellationToken, [.. row, ("@key", key)])
+            ? QueryAsync(
+                guard + _sql.AddOrdered,
+                cancellationToken,
+                [.. row, ("@key", key), ("@cancel", operation.IsCancel ? 1 : 0)])
             : QueryAsync(guard + _sql.Add, cancellationToken, row));
-        return (Number(added[0][0]), Number(added[0][1]));
+        return (Number(added[0][0]), Number(added[0][1]), Number(added[0][2]));
     }
 
+    /// <summary>Returns the ID and version of a key's last operation; the default value if it has none.</summary>
+    public async Task<(string? Id, long Version)> ReadLastOperationAsync(
+        string keyHash, CancellationToken cancellationToken) =>
+        await QueryAsync(OutboxSql.ReadLastOperation, cancellationToken, ("@key", keyHash)) is [var row]
+            ? (row[0] as string, Number(row[1]))
+            : default;
+
     /// <summary>
-    /// Reads the oldest rows that are waiting or superseded, and locks them if the dialect uses row locks.
+    /// Reads the oldest rows after a position that are ready or superseded, and locks them if the dialect uses row
+    /// locks.
     /// </summary>
-    public async Task<List<OutboxRow>> ReadAsync(CancellationToken cancellationToken) =>
-        (await QueryAsync(_sql.Read, cancellationToken, Namespace)).ConvertAll(static row => new OutboxRow(
-            Number(row[0]), (string)row[1], new PreparedOperation((byte[])row[2], Number(row[3])), Number(row[4]) > 0));
+    public async Task<List<OutboxRow>> ReadAsync(long after, CancellationToken cancellationToken) =>
+        (await QueryAsync(_sql.Read, cancellationToken, Namespace, ("@after", after))).ConvertAll(static row =>
+            new OutboxRow(
+                Number(row[0]),
+                (string)row[1],
+                new PreparedOperation((byte[])row[2], Number(row[3])),
+                Number(row[4]) > 0));
 
     public Task RemoveAsync(IReadOnlyList<OutboxRow> rows, CancellationToken cancellationToken) => QueryAsync(
-        OutboxSql.Remove([.. rows.Select(static row => row.Position)]),
+        _sql.Remove([.. rows.Select(static row => row.Position)]),
         cancellationToken,
         [.. rows.Select(static row => ($"@id{row.Position}", (object)row.Id))]);
 
@@ -90,19 +105,18 @@ internal sealed class OutboxTable(
 
     /// <summary>Returns the number of rejected rows, and one rejection reason as an example.</summary>
     public Task<(long Count, string Why)> CountRejectedAsync(CancellationToken cancellationToken) =>
-        CountAsync(OutboxSql.CountRejected, cancellationToken);
+        CountAsync(_sql.CountRejected, cancellationToken);
 
     /// <summary>Returns the number of rows in other namespaces, and one such namespace as an example.</summary>
     public Task<(long Count, string Namespace)> CountForeignAsync(CancellationToken cancellationToken) =>
-        CountAsync(OutboxSql.CountForeign, cancellationToken);
+        CountAsync(_sql.CountForeign, cancellationToken);
 
     /// <summary>Returns the state of an operation's row, and the current version of its key.</summary>
     public async Task<(bool IsWaiting, string? Rejection, long KeyVersion)> InspectAsync(
-        OutboxOperation operation, CancellationToken cancellationToken)
+        OutboxOperation operation, long position, CancellationToken cancellationToken)
     {
-        var row = (await QueryAsync(
-            OutboxSql.Inspect, cancellationToken, Namespace, ("@id", operation.Id), ("@key", operation.KeyHash ?? "")))
-            [0];
+        (string, object)[] keys = [("@position", position), ("@id", operation.Id), ("@key", operation.KeyHash ?? "")];
+        var row = (await QueryAsync(OutboxSql.Inspect, cancellationToken, keys))[0];
         return (Number(row[0]) > 0, row[1] as string, Number(row[2]));
     }
 

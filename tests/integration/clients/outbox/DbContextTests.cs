@@ -17,6 +17,7 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
 {
     private readonly WarningLog _log = new();
     private readonly CommitFault _fault = new();
+    private readonly SaveHook _hook = new();
     private string _database = "";
 
     public static MatrixTheoryData<bool, bool> Pairs => new([true, false], [true, false]);
@@ -159,6 +160,39 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
     }
 
     [Fact]
+    public async Task A_nested_save_does_not_write_the_operations_again()
+    {
+        using var host = NewHost();
+        using var scope = Open(host, out var db, out var jobs);
+        db.Orders.Add(new Order { Id = 1 });
+        jobs.In(db).Enqueue(new Digest(1));
+        _hook.SavesAgain = true;
+
+        await SaveAsync(db, isAsync: false);
+
+        Assert.Equal((1, false), (await JobsAsync(), _hook.SavesAgain));
+    }
+
+    [Fact]
+    public async Task A_suppressed_save_keeps_the_operations_with_their_entities()
+    {
+        using var host = NewHost();
+        using var scope = Open(host, out var db, out var jobs);
+        jobs.In(db).Enqueue(new Digest(0));
+        await SaveAsync(db, isAsync: false);
+        db.Orders.Add(new Order { Id = 1 });
+        jobs.In(db).Enqueue(new Digest(1));
+
+        _hook.Suppresses = true;
+        await SaveAsync(db, isAsync: false);
+        Assert.Equal((0, 1), (await OrdersAsync(), await JobsAsync()));
+
+        _hook.Suppresses = false;
+        await SaveAsync(db, isAsync: false);
+        Assert.Equal((1, 2), (await OrdersAsync(), await JobsAsync()));
+    }
+
+    [Fact]
     public void A_context_without_the_setup_is_rejected()
     {
         using var host = NewHost();
@@ -193,7 +227,7 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
         builder.AddSched(new JobCatalog());
         return builder.Build();
 
-        void Configure(DbContextOptionsBuilder options) => options.AddInterceptors(_fault).UseNpgsql(
+        void Configure(DbContextOptionsBuilder options) => options.AddInterceptors(_fault, _hook).UseNpgsql(
             _database, npgsql => _ = retries ? npgsql.EnableRetryOnFailure(1, TimeSpan.Zero, null) : npgsql);
     }
 
@@ -245,6 +279,29 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
             InterceptionResult result,
             CancellationToken cancellationToken = default) =>
             new(TransactionCommitting(transaction, eventData, result));
+    }
+
+    /// <summary>Suppresses synchronous saves, or starts a second save at the end of one.</summary>
+    private sealed class SaveHook : SaveChangesInterceptor
+    {
+        public bool Suppresses { get; set; }
+
+        public bool SavesAgain { get; set; }
+
+        public override InterceptionResult<int> SavingChanges(
+            DbContextEventData eventData, InterceptionResult<int> result) =>
+            Suppresses ? InterceptionResult<int>.SuppressWithResult(0) : result;
+
+        public override int SavedChanges(SaveChangesCompletedEventData eventData, int result)
+        {
+            if (SavesAgain)
+            {
+                SavesAgain = false;
+                eventData.Context!.SaveChanges();
+            }
+
+            return result;
+        }
     }
 
     private sealed class WarningLog : ILoggerProvider, ILogger

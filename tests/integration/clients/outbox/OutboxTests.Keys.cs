@@ -83,6 +83,70 @@ public abstract partial class OutboxTests
         Assert.Equal(0, await CountAsync());
     }
 
+    [Fact]
+    public async Task A_cancel_takes_effect_even_if_a_later_operation_is_rejected()
+    {
+        using var host = NewHost();
+        var client = host.Services.GetRequiredService<SchedClient>();
+        var daily = ScheduleTimes.Daily(new TimeOnly(8, 0), "UTC");
+        var first = await CommitAsync(host, jobs => jobs.Set(_queue, new Paid(1), Later));
+        await RunInAsync(host, jobs => jobs.PutSchedule(_queue, daily, new Paid(2)));
+        await DrainAsync(host);
+
+        await RunInAsync(host, jobs =>
+        {
+            jobs.Cancel(_queue);
+            jobs.Cancel(_queue);
+            jobs.Set(_queue, new Paid(3), change: static job => job with { Priority = 99 });
+            jobs.DeleteSchedule(_queue);
+            jobs.PutSchedule(
+                _queue, daily, new Paid(4), static put => put with { Job = put.Job with { Priority = 99 } });
+        });
+        await DrainAsync(host);
+
+        Assert.Equal(2, await CountAsync());
+        Assert.Equal(JobState.Cancelled, (await client.GetAsync(first.Id, Cancelled)).State);
+        var deleted = await Assert.ThrowsAsync<SchedException>(() => client.Schedules.GetAsync(_queue, Cancelled));
+        Assert.Equal(ErrorReasons.ScheduleNotFound, deleted.Reason);
+    }
+
+    [Fact]
+    public async Task Operations_that_are_written_again_take_effect_once()
+    {
+        using var host = NewHost();
+        var (jobs, operations) = (host.Services.GetRequiredService<IJobClient>(), new List<OutboxOperation>());
+        jobs.RecordTo(operations.Add).Cancel(_queue);
+        var job = jobs.RecordTo(operations.Add).Set(_queue, new Paid(1), Later);
+
+        foreach (var commits in new[] { false, true, true })
+        {
+            await WriteAsync(jobs, operations, commits);
+            await DrainAsync(host);
+        }
+
+        Assert.Equal(0, await CountAsync());
+        Assert.Equal(JobState.Scheduled, (await job.WatchAsync(Cancelled).FirstAsync(Cancelled)).State);
+    }
+
+    [Fact]
+    public async Task Handles_with_the_same_ID_each_report_their_own_outcome()
+    {
+        using var host = await StartAsync();
+        var (jobs, operations) = (host.Services.GetRequiredService<IJobClient>(), new List<OutboxOperation>());
+        var first = await CommitAsync(host, recorder => recorder.Enqueue(new Paid(6), WithId));
+        await first.WaitAsync(Cancelled);
+
+        var rolledBack = jobs.RecordTo(operations.Add).Enqueue(new Paid(7), WithId);
+        await WriteAsync(jobs, operations, commits: false);
+        Assert.Equal(NotSubmittedReason.NotCommitted, await FailureOfAsync(rolledBack));
+
+        var reused = await CommitAsync(host, recorder => recorder.Enqueue(new Paid(8), WithId));
+        Assert.Equal(NotSubmittedReason.Rejected, await FailureOfAsync(reused));
+        Assert.Equal(JobState.Succeeded, (await first.WaitAsync(Cancelled)).State);
+
+        JobRequest WithId(JobRequest job) => job with { Id = _queue };
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -139,6 +203,13 @@ public abstract partial class OutboxTests
     private static async Task<NotSubmittedReason> FailureOfAsync(JobHandle job) =>
         (await Assert.ThrowsAsync<JobNotSubmittedException>(() => job.WaitAsync(Cancelled))).Reason;
 
+    private static async Task DrainAsync(IHost host)
+    {
+        while (await RelayAsync(host) > 0)
+        {
+        }
+    }
+
     private async Task<JobHandle> CommitAsync(IHost host, Func<JobRecorder, JobHandle> record)
     {
         JobHandle? job = null;
@@ -150,10 +221,15 @@ public abstract partial class OutboxTests
     {
         var (jobs, operations) = (host.Services.GetRequiredService<IJobClient>(), new List<OutboxOperation>());
         record(jobs.RecordTo(operations.Add));
+        await WriteAsync(jobs, operations, commits: true);
+    }
+
+    private async Task WriteAsync(IJobClient jobs, List<OutboxOperation> operations, bool commits)
+    {
         await using var connection = Connect(Database);
         await connection.OpenAsync(Cancelled);
         await using var transaction = await connection.BeginTransactionAsync(Cancelled);
         await jobs.In(transaction).WriteAsync(operations, Cancelled);
-        await transaction.CommitAsync(Cancelled);
+        await (commits ? transaction.CommitAsync(Cancelled) : transaction.RollbackAsync(Cancelled));
     }
 }

@@ -64,6 +64,17 @@ public sealed partial class JobClientTests : IAsyncLifetime
         Assert.Equal(price, await again.ResultAsync(cancellationToken));
     }
 
+    [Fact]
+    public async Task A_handle_from_an_ID_waits_for_a_job_that_is_submitted_later()
+    {
+        var price = Jobs.GetHandle<Price>("request-1").ResultAsync(Cancelled);
+        await _sched.RunDueAsync();
+
+        await Jobs.StartAsync(new Quote(6), id: "request-1", cancellationToken: Cancelled);
+
+        Assert.Equal(42, (await price).Total);
+    }
+
     [Theory]
     [InlineData(-1, JobState.Dead)]
     [InlineData(5_000, JobState.Succeeded)]

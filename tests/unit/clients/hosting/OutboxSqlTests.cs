@@ -15,8 +15,7 @@ public sealed class OutboxSqlTests
     [InlineData(OutboxSql.RemoveVersion)]
     [InlineData(OutboxSql.Reject)]
     [InlineData(OutboxSql.Retry)]
-    [InlineData(OutboxSql.CountRejected)]
-    [InlineData(OutboxSql.CountForeign)]
+    [InlineData(OutboxSql.ReadLastOperation)]
     public void The_SQL_Server_parser_accepts_the_shared_SQL(string sql) => Assert.Empty(ErrorsIn(sql));
 
     [Fact]
@@ -25,9 +24,18 @@ public sealed class OutboxSqlTests
         var sql = OutboxSql.SqlServer;
         Assert.All(
             [sql.BeforeTable + sql.Tables, sql.RequireTransaction + sql.Add, sql.AddOrdered, sql.Find, sql.Read,
-                sql.ReadRejected, sql.ReadOldVersions, OutboxSql.Remove([1, 2])],
+                sql.ReadRejected, sql.ReadOldVersions, sql.CountRejected, sql.CountForeign, sql.Remove([1, 2])],
             static text => Assert.Empty(ErrorsIn(text)));
         Assert.NotEmpty(ErrorsIn(OutboxSql.MySql.Read));
+    }
+
+    [Fact]
+    public void A_SQL_Server_relay_skips_locked_rows_in_every_table_that_it_reads()
+    {
+        var sql = OutboxSql.SqlServer;
+        Assert.All(
+            [sql.Read, sql.ReadRejected, sql.CountRejected, sql.CountForeign, sql.Remove([1])],
+            static text => Assert.Equal(text.Split("FROM sched_outbox").Length, text.Split("READPAST").Length));
     }
 
     private static IEnumerable<string> ErrorsIn(string sql)

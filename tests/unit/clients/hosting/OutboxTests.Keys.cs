@@ -1,6 +1,7 @@
 using Grpc.Core;
 using Sched.Hosting;
 using Sched.Sdk;
+using Sched.Tests.Fakes;
 using Sched.V1;
 using Xunit;
 using UniqueConflict = Sched.Sdk.UniqueConflict;
@@ -40,7 +41,7 @@ public sealed partial class OutboxTests
         Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1)));
         Relay(shop);
 
-        Commit(shop, static jobs => jobs.Cancel("a"));
+        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(2)));
         Place(shop, 2, static job => job with { Unique = new() { Key = "a", OnConflict = UniqueConflict.Replace } });
         Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(3)));
 
@@ -62,6 +63,47 @@ public sealed partial class OutboxTests
 
         Assert.Empty(_submitted);
         Assert.Equal(0, Count("sched_outbox"));
+    }
+
+    [Fact]
+    public void Rows_that_wait_for_a_quota_do_not_block_a_cancel()
+    {
+        using var shop = Start();
+        Commit(shop, static jobs =>
+        {
+            for (var number = 0; number < 300; number++)
+            {
+                jobs.Set($"{number}", new OrderPlaced(number));
+            }
+        });
+        Commit(shop, static jobs => jobs.Cancel("old"));
+        var error = new ItemError { Code = (int)StatusCode.ResourceExhausted, Reason = ErrorReasons.QuotaExceeded };
+        shop.Cluster.Serve = call => call.Request<object>() is SubmitJobsRequest request
+            ? new SubmitJobsResponse { Results = { request.Jobs.Select(_ => new V1.SubmitResult { Error = error }) } }
+            : new CancelByKeyResponse();
+
+        Assert.Equal(1, Relay(shop));
+        Assert.Equal(ErrorReasons.QuotaExceeded, Assert.Throws<SchedException>(() => Relay(shop)).Reason);
+        Assert.Equal(300, Count("sched_outbox WHERE rejected IS NULL AND is_cancel = 0"));
+    }
+
+    [Theory]
+    [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, 2)]
+    [InlineData(StatusCode.PermissionDenied, ErrorReasons.PermissionDenied, 0)]
+    public void A_set_waits_for_a_delayed_cancel_but_not_for_a_rejected_one(StatusCode code, string reason, int left)
+    {
+        using var shop = Start();
+        Commit(shop, static jobs => jobs.Cancel("a"));
+        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1)));
+        shop.Cluster.Serve = call =>
+            call.Request<object>() is SubmitJobsRequest ? Accept(call) : throw FakeCluster.Error(code, reason);
+        var relay = new OutboxRelay(shop.Get<Outbox>().Databases[0], shop.Get<SchedClient>(), shop.Log);
+
+        var flush = shop.BeginAsync(() => relay.RunAsync(new CancellationToken(canceled: true)));
+        shop.PassUntil(() => flush.IsCompleted);
+
+        Assert.Equal((left, left), (Count("sched_outbox"), Count("sched_outbox WHERE rejected IS NULL")));
+        Assert.Equal(left == 0 ? 1 : 0, _submitted.Count);
     }
 
     [Fact]
