@@ -13,7 +13,7 @@ namespace Sched.Tests.Integration.Waits;
 /// <summary>Waiters on real nodes: through a leader kill, at their limit, and during shutdown.</summary>
 public sealed class ManyWaitersTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(3);
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -55,7 +55,7 @@ public sealed class ManyWaitersTests
     {
         using var cluster = await ScheddCluster.StartAsync(3);
         string[] endpoints = [.. cluster.Nodes.Select(static node => $"http://{node.Address}")];
-        using var client = new SchedClient(new SchedClientOptions { Endpoints = endpoints, Timeout = Patience });
+        using var client = new SchedClient(new SchedClientOptions { Endpoints = endpoints, Timeout = WaitTimeout });
         var median = await MeasureLatencyAsync(cluster, client, endpoints, latencySamples);
         TestContext.Current.TestOutputHelper!.WriteLine($"Median from ack to result: {median.TotalMilliseconds:F1} ms");
 
@@ -77,7 +77,7 @@ public sealed class ManyWaitersTests
             return ValueTask.FromResult(JobResult.Success(Encoding.UTF8.GetBytes(job.Id)));
         }).RunAsync(end.Token);
 
-        Assert.Equal(ids, await results.WaitAsync(Patience, Stop));
+        Assert.Equal(ids, await results.WaitAsync(WaitTimeout, Stop));
         Assert.True(leader.Process.HasExited);
         await end.CancelAsync();
         await working;

@@ -51,15 +51,15 @@ public sealed class WaitAccessTests(AuthCluster cluster) : IClassFixture<AuthClu
         var id = $"foreign-{isLeader}";
         using var shop = cluster.Admin.InNamespace(AuthCluster.Shop);
         await shop.SubmitAsync(new JobRequest { Id = id, Type = "t" }, Stop);
-        using var stranger = await ConnectAsync($"stranger-{isLeader}", Role.Submit, isLeader);
+        using var other = await ConnectAsync($"other-{isLeader}", Role.Submit, isLeader);
 
         foreach (var suffix in (string[])["?wait=1m", ":watch", "?wait=200ms&wait_for_submit=true"])
         {
-            var (status, error) = await GetAsync(stranger, $"/v1/jobs/{id}{suffix}");
+            var (status, error) = await GetAsync(other, $"/v1/jobs/{id}{suffix}");
             Assert.Equal((HttpStatusCode.NotFound, ErrorReasons.JobNotFound), (status, (string?)error["reason"]));
         }
 
-        Assert.Equal(HttpStatusCode.BadRequest, (await GetAsync(stranger, $"/v1/jobs/{id}?wait=61s")).Status);
+        Assert.Equal(HttpStatusCode.BadRequest, (await GetAsync(other, $"/v1/jobs/{id}?wait=61s")).Status);
     }
 
     [Theory]
