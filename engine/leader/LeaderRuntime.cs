@@ -218,6 +218,13 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         return await _sessions.AckAsync(session, item);
     }
 
+    /// <summary>Releases a lease on behalf of a polling worker that has interrupted the handler.</summary>
+    public async Task<ResultCode> ReleaseAsync(SessionId session, RunRef run)
+    {
+        await WhenServingAsync();
+        return await _sessions.ReleaseAsync(session, run);
+    }
+
     /// <summary>
     /// Handles a polling worker's heartbeat. Returns whether the handler should stop, or null if the lease is lost.
     /// </summary>

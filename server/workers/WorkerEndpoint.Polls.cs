@@ -72,6 +72,13 @@ internal sealed partial class WorkerEndpoint
                     : throw ApiErrors.Of(ResultCode.LeaseLost, request.Lease)!.ToException();
             }
 
+            if (request.Release)
+            {
+                var code = await node.Runtime.ReleaseAsync(session, new RunRef(lease.Run, lease.Token));
+                ApiErrors.ThrowIf(ApiErrors.Of(code, request.Lease));
+                return new AckLeaseResponse();
+            }
+
             var ack = new AckBlock { Items = { AckOf(request, lease) } };
             ApiErrors.ThrowIf(WorkerMapper.ErrorOf(ack));
             var items = WorkerMapper.ItemsOf(ack, static _ => null);
@@ -153,7 +160,8 @@ internal sealed partial class WorkerEndpoint
             default:
                 throw ApiErrors.InvalidField(
                     "ack",
-                    "set one of heartbeat, success, retry, fail, snooze or unsupported_type: {\"success\": null}.")
+                    "set one of heartbeat, success, retry, fail, snooze, release or unsupported_type: "
+                    + "{\"success\": null}.")
                     .ToException();
         }
 

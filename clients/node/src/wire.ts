@@ -81,7 +81,12 @@ export interface WireLease {
 }
 
 export type WireAck =
-  { success: string | null } | { retry: string } | { fail: string } | { snooze: string } | { unsupported_type: true };
+  | { success: string | null }
+  | { retry: string }
+  | { fail: string }
+  | { snooze: string }
+  | { release: true }
+  | { unsupported_type: true };
 
 export interface WireScheduleSpec {
   name: string;

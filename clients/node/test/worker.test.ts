@@ -191,16 +191,16 @@ describe("worker", { concurrency: 6 }, () => {
     assert.deepEqual([(await first.get()).state, (await second.get()).state], ["SUCCEEDED", "READY"]);
   });
 
-  it("the shutdown timeout aborts the signal, and the job is retried", async (t) => {
+  it("the shutdown timeout aborts the signal, and the job is released", async (t) => {
     const { sched } = await connect();
     const { handler, started, stopped } = stoppable();
     const handle = await sched.job("t", { retry: { delays: ["1h"] } }, handler).submit(undefined);
-    const worker = work(t, sched, { shutdownTimeout: 10 });
+    const worker = work(t, sched, { shutdownTimeout: 10, concurrency: 1 });
     await started;
 
     await worker.stop();
 
-    assert.deepEqual([await stopped, (await handle.get()).state], ["WORKER_STOPPING", "SCHEDULED"]);
+    assert.deepEqual([await stopped, (await handle.get()).state], ["WORKER_STOPPING", "READY"]);
   });
 
   it("a drained worker stops polling all its queues", async (t) => {

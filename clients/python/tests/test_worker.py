@@ -324,7 +324,8 @@ async def test_a_shutdown_cancels_handlers_after_its_timeout(sched: AsyncSched, 
         await hanging.started.get()
 
     assert hanging.stopped.get_nowait() is StopReason.WORKER_STOPPING
-    assert (await handle.get()).state is JobState.SCHEDULED
+    job = await handle.get()
+    assert (job.state, job.attempts) == (JobState.READY, 0)
 
 
 async def test_a_drained_worker_finishes_its_job_without_a_timeout(

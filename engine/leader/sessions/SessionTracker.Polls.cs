@@ -23,17 +23,25 @@ internal sealed partial class SessionTracker
         item = item with { RunMs = (int)Math.Clamp(ranMs, 0, int.MaxValue) };
         var ack = new AckRuns(number, FencingToken.None, 0, default, [item]) { MeanRunUs = 1_000 * item.RunMs };
         var applied = await ProposeAsync(ack);
-        if (session is not null)
+        session?.Finished(ack, applied.ClockMs);
+        NoteLeaseEnd(session);
+        return AckOutcome.Of(ack, applied.Result).Rejected is [var rejected, ..] ? rejected.Code : ResultCode.Done;
+    }
+
+    /// <summary>Releases a lease whose handler was interrupted.</summary>
+    public async Task<ResultCode> ReleaseAsync(SessionId id, RunRef run)
+    {
+        var number = NumberOf(id);
+        if (number == 0)
         {
-            session.LastSeenAt = _time.GetTimestamp();
-            session.Finished(ack, applied.ClockMs);
-            if (session is { IsForOneTake: true, IsExpiring: false } && LeasesOf(session).Leases.Count == 0)
-            {
-                _own.Watch(EndAsync(session, DisconnectReason.Goodbye));
-            }
+            return ResultCode.LeaseLost;
         }
 
-        return AckOutcome.Of(ack, applied.Result).Rejected is [var rejected, ..] ? rejected.Code : ResultCode.Done;
+        var session = _sessions.GetValueOrDefault(number);
+        var applied = await ProposeAsync(new ReleaseRuns(number, [run]) { Started = [run.Token] });
+        session?.Forget(run.Token);
+        NoteLeaseEnd(session);
+        return applied.Result.Items is [var item] ? item.Code : applied.Result.Code;
     }
 
     /// <summary>
@@ -64,4 +72,18 @@ internal sealed partial class SessionTracker
     // Returns the session's numeric ID; 0 if there is no such session.
     private uint NumberOf(SessionId id) =>
         _host.Read(engine => engine.Sessions.TryFind(id, out var number) ? number : 0);
+
+    private void NoteLeaseEnd(LiveSession? session)
+    {
+        if (session is null)
+        {
+            return;
+        }
+
+        session.LastSeenAt = _time.GetTimestamp();
+        if (session is { IsForOneTake: true, IsExpiring: false } && LeasesOf(session).Leases.Count == 0)
+        {
+            _own.Watch(EndAsync(session, DisconnectReason.Goodbye));
+        }
+    }
 }

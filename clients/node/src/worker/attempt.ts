@@ -96,6 +96,8 @@ export class Attempt {
         return { fail: truncate((typeof error.message === "string" && error.message) || describeError(error)) };
       }
 
+      if ((signal.reason as JobAbortedError | undefined)?.reason === "WORKER_STOPPING") return { release: true };
+
       const isAbort = signal.aborted && error instanceof Error && error.name === "AbortError";
       const description = isAbort ? messageOf(signal.reason) : describeError(error);
       this.#services.logger.warn(`Attempt ${this.#job.attempt} of job '${this.#job.id}' failed: ${description}`);

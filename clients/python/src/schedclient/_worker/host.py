@@ -47,7 +47,8 @@ class HandlerHost:
 
         ack.add_done_callback(lambda _: self.lost.discard(execution))
         self._lose_slot(execution, lease)
-        return lease.interrupted(f"The handler did not stop within {self.settings.stop_grace:g} s; its slot is lost.")
+        detail = f"The handler did not stop within {self.settings.stop_grace:g} s; its slot is lost."
+        return lease.interrupted(detail, is_running=True)
 
     async def loop_responds(self, timeout: float) -> bool:
         """Whether the application's event loop runs a callback within the timeout."""

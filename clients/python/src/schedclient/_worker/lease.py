@@ -61,9 +61,11 @@ class Lease:
             self.context._stopped.set()
             self.stop_requested.set()
 
-    def interrupted(self, detail: str = "") -> Json:
+    def interrupted(self, detail: str, *, is_running: bool = False) -> Json:
         """Returns the ack for a handler that was asked to stop and did not succeed."""
         reason = self.context.stop_reason
+        if reason is StopReason.WORKER_STOPPING and not is_running:
+            return {"release": True}
         if reason is StopReason.RUN_TIMEOUT:
             # The cluster recognizes a timeout by this prefix.
             return {"retry": f"RUN_TIMEOUT: it ran for longer than {self._run_timeout:g} s. {detail}".rstrip()}
