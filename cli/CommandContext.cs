@@ -138,6 +138,10 @@ internal sealed class CommandContext : IDisposable
 
     public void Dispose() => _client?.Dispose();
 
+    /// <summary>Adds this command's endpoints, token and namespace to a worker's options.</summary>
+    public JobWorkerOptions WorkerOptions(JobWorkerOptions options) => Environment.WorkerOptions(
+        options with { Endpoints = Endpoints, Token = Token, TokenFile = TokenFile, Namespace = RequestedNamespace });
+
     // The local admin socket. Not used if an API token is set, because it would bypass the token's restrictions.
     private string[]? OwnNode => Environment.OwnNode is { } socket && Token is null && TokenFile is null
         ? [NodeSocket.Of(socket)]

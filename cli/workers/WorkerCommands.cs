@@ -131,7 +131,7 @@ internal sealed class WorkerCommands
 
         var logger = new LineLogger(context.Environment.Error, context.Printer.IsJson);
         var rules = ReadRules(context, logger);
-        var options = context.Environment.WorkerOptions(ReadOptions(context, rules, logger));
+        var options = context.WorkerOptions(ReadOptions(context, rules, logger));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(stop);
         using var _ = stop.Register(() => logger.Write(
             LogLevel.Information,
@@ -175,10 +175,6 @@ internal sealed class WorkerCommands
 
     private JobWorkerOptions ReadOptions(CommandContext context, CommandOptions rules, LineLogger logger) => new()
     {
-        Endpoints = context.Endpoints,
-        Token = context.Token,
-        TokenFile = context.TokenFile,
-        Namespace = context.RequestedNamespace,
         Queues = context.Parsed.GetValue(_queues)!,
         StrictQueueOrder = context.Parsed.GetValue(_inOrder),
         Slots = context.Parsed.GetValue(_slots) ?? 1,

@@ -28,6 +28,7 @@ internal sealed class SettingsValidator(RawSettings raw)
         var members = Members(name, raft, peer);
         var (lower, upper) = ElectionTimeout();
         var checkpoints = Checkpoints();
+        var access = new AccessSettingsValidator(raw);
         var nodeKeys = NodeKeys(members.Count);
         var makesCertificate = raw.Get(SettingKeys.TlsCert) is null && raw.Get(SettingKeys.TlsKey) is null
             && nodeKeys.Secret is not null && api != Nowhere && !IPAddress.IsLoopback(api.Address)
@@ -54,8 +55,8 @@ internal sealed class SettingsValidator(RawSettings raw)
             ResetWhenRemoved = raw.IsOn(SettingKeys.ResetWhenRemoved),
             ApiCertificate = makesCertificate ? CertificateFiles.SelfIssuedIn(data) : ApiCertificate(),
             MakesCertificate = makesCertificate,
-            CertificateNames = new AccessSettingsValidator(raw).CertificateNames(),
-            BootstrapTokenHash = new AccessSettingsValidator(raw).BootstrapTokenHash(),
+            CertificateNames = access.CertificateNames(),
+            BootstrapTokenHash = access.BootstrapTokenHash(),
             AsksForCertificates = raw.IsOn(SettingKeys.ClientCertificates),
             NeedsTokens = !raw.IsOn(SettingKeys.NoTokens),
             Socket = Path.GetFullPath(raw.Get(SettingKeys.Socket) is { Length: > 0 } path

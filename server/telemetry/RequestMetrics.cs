@@ -26,11 +26,16 @@ internal static class RequestMetrics
     private static readonly Counter<long> Submissions = Meter.CreateCounter<long>(
         "sched.jobs.submitted", "{job}", "Jobs that clients have submitted, by outcome.");
 
+    private static readonly KeyValuePair<string, object?> Created = new("outcome", "created");
+    private static readonly KeyValuePair<string, object?> Duplicate = new("outcome", "duplicate");
+    private static readonly KeyValuePair<string, object?> Rejected = new("outcome", "rejected");
+
     private static readonly string[] CodeNames = Array.ConvertAll(
         Enum.GetNames<StatusCode>(), JsonNamingPolicy.SnakeCaseUpper.ConvertName);
 
     /// <summary>Creates the series of each outcome, because Prometheus sees no increase in a first sample.</summary>
-    public static void StartAtZero() => CountSubmissions(0, 0, 0);
+    public static void StartAtZero() =>
+        Array.ForEach([Created, Duplicate, Rejected], static tag => Submissions.Add(0, tag));
 
     public static void RecordCall(string method, StatusCode code, TimeSpan duration) => Calls.Record(
         duration.TotalSeconds,
@@ -40,16 +45,15 @@ internal static class RequestMetrics
 
     public static void CountSubmissions(int created, int duplicate, int rejected)
     {
-        var isStart = created + duplicate + rejected == 0;
-        Add(created, "created");
-        Add(duplicate, "duplicate");
-        Add(rejected, "rejected");
+        Add(created, Created);
+        Add(duplicate, Duplicate);
+        Add(rejected, Rejected);
 
-        void Add(int jobs, string outcome)
+        static void Add(int jobs, KeyValuePair<string, object?> outcome)
         {
-            if (jobs > 0 || isStart)
+            if (jobs > 0)
             {
-                Submissions.Add(jobs, new KeyValuePair<string, object?>("outcome", outcome));
+                Submissions.Add(jobs, outcome);
             }
         }
     }

@@ -68,12 +68,8 @@ internal sealed class WorkerHttpCommand
         };
         var queues = parsed.GetValue(_queues);
         await new JobWorker(
-            context.Environment.WorkerOptions(new JobWorkerOptions
+            context.WorkerOptions(new JobWorkerOptions
             {
-                Endpoints = context.Endpoints,
-                Token = context.Token,
-                TokenFile = context.TokenFile,
-                Namespace = context.RequestedNamespace,
                 Queues = queues is { Length: > 0 } ? queues : [HttpJob.Queue],
                 Slots = parsed.GetValue(_slots) ?? SlotsDefault,
                 Logger = new LineLogger(context.Environment.Error, context.Printer.IsJson),

@@ -64,12 +64,8 @@ internal sealed class WorkerKubernetesCommand
         using var api = Connect(context.Environment);
         var queues = parsed.GetValue(_queues);
         await new JobWorker(
-            context.Environment.WorkerOptions(new JobWorkerOptions
+            context.WorkerOptions(new JobWorkerOptions
             {
-                Endpoints = context.Endpoints,
-                Token = context.Token,
-                TokenFile = context.TokenFile,
-                Namespace = context.RequestedNamespace,
                 Queues = queues is { Length: > 0 } ? queues : [JobTemplate.Queue],
                 Slots = parsed.GetValue(_slots) ?? SlotsDefault,
                 Prefetch = 0,
