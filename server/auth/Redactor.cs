@@ -13,6 +13,7 @@ internal static class Redactor
     public static void Hide(IMessage message)
     {
         (message as V1.JobSpec)?.Headers.Remove(ParentResultHeader);
+        (message as V1.Job)?.Redacted = true;
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
         {
             if (field.GetOptions()?.DebugRedact == true)

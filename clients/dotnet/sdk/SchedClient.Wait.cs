@@ -64,8 +64,8 @@ public sealed partial class SchedClient
     /// <summary>Waits like <see cref="WaitAsync"/>, and returns the result of the job's handler.</summary>
     /// <param name="id">The job's ID.</param>
     /// <param name="cancellationToken">Ends the wait. The job is not cancelled.</param>
-    /// <returns>The result; empty if the handler returned none, or if the caller's role may not read it.</returns>
-    /// <exception cref="JobResultException">The job did not succeed, or its result was truncated.</exception>
+    /// <returns>The result; empty if the handler returned none.</returns>
+    /// <exception cref="JobResultException">See <see cref="JobInfo.EnsureResult"/>.</exception>
     /// <exception cref="SchedException">See <see cref="WaitAsync"/>.</exception>
     public async Task<ReadOnlyMemory<byte>> GetResultAsync(string id, CancellationToken cancellationToken = default) =>
         (await WaitAsync(id, cancellationToken)).EnsureResult();

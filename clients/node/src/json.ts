@@ -85,6 +85,7 @@ export function encodeResult(result: unknown): string | null {
 /** Returns the result of a successful job. A result that is not JSON, as from a shell worker, is text or bytes. */
 export function decodeResult(job: WireResult): unknown {
   if (job.deleted) throw new ResultError(job.id, "The job was deleted.");
+  if (job.redacted) throw new ResultError(job.id, "This API token may not read it. Use the submitter's token.");
   if (job.result_truncated) {
     throw new ResultError(job.id, "It exceeds 4 KiB. Store it elsewhere, and return a reference to it.");
   }

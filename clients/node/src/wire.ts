@@ -31,6 +31,7 @@ export interface WireResult {
   result_base64?: string | undefined;
   result_truncated?: boolean | undefined;
   deleted?: boolean;
+  redacted?: boolean;
 }
 
 export interface WireJob extends WireResult {

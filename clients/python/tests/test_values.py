@@ -11,6 +11,7 @@ import pydantic
 import pytest
 
 from schedclient import AsyncJobHandle, AsyncSched, JobHandle, JobState, ResultError, Sched, current_job
+from schedclient._codec import read_result
 
 
 @dataclass
@@ -57,6 +58,11 @@ async def test_every_json_value_arrives_unchanged(sched: AsyncSched, name: str) 
         assert [await handle.result() for handle in bare] == [*values, "/w==", "YWJj"]
     assert (await named[2].get()).raw["result"] == '"42"'
     assert (await sched.submit("t", "я" * 20_000)).id
+
+
+def test_a_redacted_result_is_an_error() -> None:
+    with pytest.raises(ResultError):
+        read_result({"id": "a", "state": "SUCCEEDED", "redacted": True})
 
 
 async def test_a_job_succeeds_once_even_if_its_result_cannot_be_stored(sched: AsyncSched, name: str) -> None:

@@ -126,6 +126,9 @@ public sealed class JobInfo(V1.Job message)
     /// <summary>True if the result exceeded its size limit, so that <see cref="Result"/> is only its start.</summary>
     public bool IsResultTruncated => Proto.ResultTruncated;
 
+    /// <summary>True if the caller's role may not read the payload and the result, which are then empty.</summary>
+    public bool IsRedacted => Proto.Redacted;
+
     /// <summary>The last error, up to 5 KiB; empty if there was none.</summary>
     public string Error => Proto.Error;
 
@@ -191,7 +194,11 @@ public sealed class JobInfo(V1.Job message)
     public long Revision => Proto.Revision;
 
     /// <summary>Returns the complete <see cref="Result"/> of a job that has succeeded.</summary>
-    /// <exception cref="JobResultException">The job has not succeeded, or its result was truncated.</exception>
+    /// <exception cref="JobResultException">
+    /// The job has not succeeded, or its result was truncated, redacted or deleted.
+    /// </exception>
     public ReadOnlyMemory<byte> EnsureResult() =>
-        State == JobState.Succeeded && !IsResultTruncated ? Result : throw new JobResultException(this);
+        State == JobState.Succeeded && !(IsResultTruncated || IsRedacted || IsDeleted)
+            ? Result
+            : throw new JobResultException(this);
 }

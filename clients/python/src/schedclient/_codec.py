@@ -87,6 +87,11 @@ def read_result(job: Mapping[str, Any]) -> Any:
     """Returns a successful job's result. A result that is not JSON, such as a command's output, is text or bytes."""
     if job.get("deleted"):
         raise ResultError(f"Job '{job['id']}' succeeded, but was deleted together with its result.")
+    if job.get("redacted"):
+        raise ResultError(
+            f"Job '{job['id']}' succeeded, but this API token may not read its result. "
+            "Use the token that submitted the job, or a token with the operate role."
+        )
     if job.get("result_truncated"):
         raise ResultError(
             f"Job '{job['id']}' succeeded, but its result exceeds the limit of 4 KiB. "

@@ -58,6 +58,12 @@ public sealed class RedactionTests(AuthCluster cluster) : IClassFixture<AuthClus
         }
 
         Assert.Empty(seen);
+        using var reader = cluster.Connect(secret);
+        var error = await Assert.ThrowsAsync<JobResultException>(() => reader.GetResultAsync("done", Stop));
+        Assert.True(error.Job is { State: JobState.Succeeded, IsRedacted: true });
+        Assert.False((await shop.GetResultAsync("done", Stop)).IsEmpty);
+        await shop.DeleteAsync("done", Stop);
+        await Assert.ThrowsAsync<JobResultException>(() => shop.GetResultAsync("done", Stop));
 
         // Sanity check: the marker is actually stored.
         var job = await shop.GetAsync("waits", Stop);
