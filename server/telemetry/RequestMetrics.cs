@@ -6,8 +6,8 @@ namespace Sched.Server.Telemetry;
 
 /// <summary>The rate, errors and latency of client requests.</summary>
 /// <remarks>
-/// A request is counted once, by the node that the client called, whether it came by gRPC or by HTTP. Waits and
-/// watches are counted only if they are not admitted, because their duration is not latency.
+/// A request is counted once, by the node that the client called, whether it came by gRPC or by HTTP. Admitted waits
+/// and watches have their own counter, because their duration is not latency.
 /// <c>rpc_method</c> is a name such as <c>sched.v1.JobService/SubmitJob</c>, or <c>_OTHER</c> for an unknown method or
 /// an unauthenticated caller.
 /// <c>rpc_response_status_code</c> is a gRPC code such as <c>OK</c> or <c>UNAVAILABLE</c>. The <c>outcome</c> of a
@@ -22,6 +22,9 @@ internal static class RequestMetrics
 
     private static readonly Histogram<double> Calls = Meter.CreateHistogram<double>(
         "rpc.server.call.duration", "s", "Time from receiving a request until the response is complete.");
+
+    private static readonly Counter<long> Waits = Meter.CreateCounter<long>(
+        "sched.waits", "{request}", "Long polls and watch streams that have ended, by method and status code.");
 
     private static readonly Counter<long> Submissions = Meter.CreateCounter<long>(
         "sched.jobs.submitted", "{job}", "Jobs that clients have submitted, by outcome.");
@@ -40,8 +43,11 @@ internal static class RequestMetrics
     public static void RecordCall(string method, StatusCode code, TimeSpan duration) => Calls.Record(
         duration.TotalSeconds,
         new("rpc.method", method),
-        new("rpc.response.status_code", CodeNames[(uint)code < CodeNames.Length ? (int)code : (int)StatusCode.Unknown]),
+        TagOf(code),
         new("rpc.system.name", "grpc"));
+
+    public static void CountWait(string method, StatusCode code) =>
+        Waits.Add(1, new("rpc.method", method), TagOf(code));
 
     public static void CountSubmissions(int created, int duplicate, int rejected)
     {
@@ -57,4 +63,7 @@ internal static class RequestMetrics
             }
         }
     }
+
+    private static KeyValuePair<string, object?> TagOf(StatusCode code) =>
+        new("rpc.response.status_code", CodeNames[(uint)code < CodeNames.Length ? (int)code : (int)StatusCode.Unknown]);
 }

@@ -11,13 +11,19 @@ internal sealed class AbortedStreams(TimeProvider time)
 {
     private const int PerSecondMax = 500;
 
+    private static readonly TimeSpan ExemptWaitMin = TimeSpan.FromSeconds(1);
+
     private readonly Lock _countLock = new();
     private long _since = time.GetTimestamp();
     private int _count;
 
+    private long Now => time.GetTimestamp();
+
     /// <summary>Runs a request. Closes the connection if too many of its requests were aborted.</summary>
     public static async Task WatchAsync(HttpContext context, RequestDelegate next)
     {
+        var aborted = context.Features.Get<AbortedStreams>();
+        var startedAt = aborted?.Now ?? 0;
         try
         {
             await next(context);
@@ -31,14 +37,18 @@ internal sealed class AbortedStreams(TimeProvider time)
         }
         finally
         {
-            // An application may cancel thousands of waits at once. They were authenticated and have their own limit.
-            if (context.RequestAborted.IsCancellationRequested && WaitScope.Of(context) is null
-                && context.Features.Get<AbortedStreams>() is { } aborted && aborted.IsOneTooMany())
+            if (context.RequestAborted.IsCancellationRequested && aborted is not null
+                && !aborted.IsExempt(context, startedAt) && aborted.IsOneTooMany())
             {
                 context.Features.Get<IConnectionLifetimeFeature>()?.Abort();
             }
         }
     }
+
+    // An application may cancel thousands of waits at once. The limit on waiters also limits how fast a client can
+    // cancel old waits, but not new waits.
+    private bool IsExempt(HttpContext context, long startedAt) =>
+        WaitScope.Of(context) is not null && time.GetElapsedTime(startedAt) >= ExemptWaitMin;
 
     private bool IsOneTooMany()
     {

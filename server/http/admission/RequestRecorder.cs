@@ -53,6 +53,10 @@ internal sealed class RequestRecorder(ConnectionRotator rotator)
                 RequestMetrics.RecordCall(
                     method ?? RequestMetrics.UnknownMethod, code.Value, Stopwatch.GetElapsedTime(startedAt));
             }
+            else
+            {
+                RequestMetrics.CountWait(method ?? RequestMetrics.UnknownMethod, code.Value);
+            }
         }
     }
 }

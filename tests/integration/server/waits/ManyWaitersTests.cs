@@ -39,8 +39,9 @@ public sealed class ManyWaitersTests
         using var watch = jobs.WatchJob(new V1.WatchJobRequest { Id = "a" }, cancellationToken: Stop);
         Assert.True(await watch.ResponseStream.MoveNext(Stop));
         await WhenWaitingAsync(cluster, 2);
-        Assert.Empty((await Scrape.OfAsync(node.Address)).Values(
-            "rpc_server_call_duration_seconds_count", "sched.v1.JobService/GetJob"));
+        var scrape = await Scrape.OfAsync(node.Address);
+        Assert.Empty(scrape.Values("rpc_server_call_duration_seconds_count", "sched.v1.JobService/GetJob"));
+        Assert.Equal(1, Assert.Single(scrape.Values("sched_waits_total", "sched.v1.JobService/GetJob")));
 
         using var third = jobs.GetJobAsync(request, cancellationToken: Stop);
         Assert.Equal(ErrorReasons.Overloaded, await ReasonAsync(third.ResponseAsync));
