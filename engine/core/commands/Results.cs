@@ -85,7 +85,11 @@ public sealed class Effects
 /// <param name="Number">The sequence number of the run or batch.</param>
 /// <param name="IsBatch">Whether it is a batch.</param>
 /// <param name="IsFinal">Whether it has finished or was removed.</param>
-public readonly record struct StateChange(long Number, bool IsBatch, bool IsFinal);
+public readonly record struct StateChange(long Number, bool IsBatch, bool IsFinal)
+{
+    /// <summary>The number that stands for a list of runs that is too long to report one by one.</summary>
+    public const long AnyRun = 0;
+}
 
 /// <summary>
 /// Runs of one queue that were leased together. The run at position i has the token <c>FirstToken + i</c>.

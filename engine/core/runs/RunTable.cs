@@ -62,9 +62,13 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
             _changed = slot;
         }
 
-        _entry.Effects.Changes?.Add(new StateChange(_rows.Peek(slot).Seq, IsBatch: false, IsFinal: false));
+        ReportChange(_rows.Peek(slot).Seq);
         return ref _rows[slot];
     }
+
+    /// <summary>Reports to a run's watchers that it has changed but not finished.</summary>
+    public void ReportChange(long seq) =>
+        _entry.Effects.Changes?.Add(new StateChange(seq, IsBatch: false, IsFinal: false));
 
     /// <summary>Brings the digest up to date. Call this after each log entry.</summary>
     public void CompleteDigest()
@@ -100,7 +104,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         Invariant.Holds(!Live[seq]);
         Live.Set(seq);
         _entry.ToggleFact(HashMixer.Mix((ulong)seq));
-        _entry.Effects.Changes?.Add(new StateChange(seq, IsBatch: false, IsFinal: false));
+        ReportChange(seq);
     }
 
     public void EndLife(long seq)

@@ -26,6 +26,7 @@ internal sealed class DueTicketHandler(RunTable runs, QueueTable queues, ReadyRu
                 runs.MarkReady(slot);
             }
 
+            runs.ReportChange(ticket.Seq);
             var queue = queues[ticket.Queue];
             queues.CountScheduled(queue, ticket.Due, -1);
             ready.Add(queue, in ticket);
@@ -36,5 +37,6 @@ internal sealed class DueTicketHandler(RunTable runs, QueueTable queues, ReadyRu
     {
         queues.CountScheduled(queues[queue], runs.Wheel.Time + 1, -live);
         ready.AddAll(queues[queue], priority, tickets, live);
+        runs.ReportChange(StateChange.AnyRun);
     }
 }

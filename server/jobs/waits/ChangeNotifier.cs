@@ -77,6 +77,11 @@ internal sealed class ChangeNotifier
             (change.IsBatch ? _batches : _runs).GetValueOrDefault(change.Number)?.Notify(change.IsFinal);
         }
 
+        if (applied.Effects.Changes.Exists(static change => change is { IsBatch: false, Number: StateChange.AnyRun }))
+        {
+            Array.ForEach([.. _runs.Values], static run => run.Notify(isFinal: false));
+        }
+
         // Plain runs are leased without a row, so the engine reports no change for them.
         foreach (var block in applied.Effects.Granted)
         {

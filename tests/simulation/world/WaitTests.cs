@@ -23,6 +23,7 @@ public sealed class WaitTests
     [InlineData("delete", JobState.Cancelled)]
     [InlineData("replace", JobState.Cancelled)]
     [InlineData("deadline", JobState.Expired)]
+    [InlineData("release", JobState.Unknown)]
     public void Every_way_to_finish_wakes_waiters_and_watchers(string way, JobState state) => Play(async script =>
     {
         var client = script.Client;
@@ -30,6 +31,7 @@ public sealed class WaitTests
         {
             "replace" => Job with { Unique = new UniqueKey { Key = "k", OnConflict = UniqueConflict.Replace } },
             "deadline" => Job with { StartDeadline = TimeSpan.FromSeconds(2) },
+            "release" => Job with { Delivery = Delivery.AtMostOnce },
             _ => Job,
         };
         await client.SubmitAsync(job);
@@ -42,6 +44,7 @@ public sealed class WaitTests
             "plain success" => Work(script, static _ => JobResult.Success()),
             "result" => Work(script, static _ => JobResult.Success("42"u8)),
             "failure" => Work(script, static _ => JobResult.Fail("no")),
+            "release" => Work(script, static _ => JobResult.Release("leaving")),
             "cancel" => client.CancelAsync("a"),
             "bulk cancel" => client.BulkOperations.CancelAsync(new JobFilter { Queue = "default" }),
             "delete" => client.DeleteAsync("a"),
@@ -51,6 +54,51 @@ public sealed class WaitTests
 
         Assert.Equal(state, (await SoonAsync(script, waiting)).State);
         Assert.Equal(state, Assert.Single(await SoonAsync(script, watching), static it => it.IsFinished).State);
+    });
+
+    // The timing wheel hands over the jobs that are due on the minute as one list.
+    [Theory]
+    [InlineData(0)]
+    [InlineData(7)]
+    public void A_watch_reports_that_a_scheduled_job_has_become_ready(int second) => Play(async script =>
+    {
+        var now = script.Time.GetUtcNow();
+        var due = now.AddTicks(-(now.UtcTicks % TimeSpan.TicksPerMinute)).AddSeconds(180 + second);
+        await script.Client.SubmitAsync(Job with { Due = due });
+        await PassAsync(script, (due - script.Time.GetUtcNow()).TotalSeconds - 10);
+        await using var updates = script.Client.WatchAsync("a").GetAsyncEnumerator();
+        Assert.True(await updates.MoveNextAsync());
+        Assert.Equal(JobState.Scheduled, updates.Current.State);
+
+        Assert.True(await updates.MoveNextAsync());
+
+        Assert.Equal(JobState.Ready, updates.Current.State);
+        Assert.InRange(script.Time.GetUtcNow(), due.AddSeconds(-5), due.AddSeconds(5));
+    });
+
+    [Fact]
+    public void A_wait_outlasts_a_snooze_and_a_new_wait_follows_a_requeued_job() => Play(async script =>
+    {
+        var runs = 0;
+        await script.Client.SubmitAsync(Job);
+        var (waiting, watching) = (script.Client.WaitAsync("a"), CollectAsync(script.Client.WatchAsync("a")));
+        await Work(script, _ => ++runs switch
+        {
+            1 or 3 => JobResult.Snooze(TimeSpan.FromSeconds(5)),
+            2 => JobResult.Fail("no"),
+            _ => JobResult.Success("42"u8),
+        });
+        await PassAsync(script, 4);
+        Assert.False(waiting.IsCompleted);
+        await PassAsync(script, 1.5);
+        Assert.Equal(JobState.Dead, (await SoonAsync(script, waiting)).State);
+        Assert.Contains(await SoonAsync(script, watching), static it => it.State == JobState.Scheduled);
+
+        await script.Client.RequeueAsync("a");
+        var result = script.Client.GetResultAsync("a");
+        await PassAsync(script, 5.5);
+
+        Assert.Equal("42"u8.ToArray(), (await SoonAsync(script, result)).ToArray());
     });
 
     [Fact]
