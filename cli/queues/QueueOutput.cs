@@ -32,7 +32,7 @@ internal static class QueueOutput
             {
                 queue.Name, Number(queue.Scheduled), Number(queue.Ready), Number(queue.Leased), Number(queue.Succeeded),
                 Number(queue.Dead), Number(queue.Workers), TimeText.Show(queue.RetryWindow ?? default),
-                string.Join(", ", [.. StatesOf(queue), .. RulesOf(queue)]),
+                string.Join(", ", [.. StatesOf(queue), .. RulesOf(queue.Limits)]),
             }));
     }
 
@@ -64,7 +64,8 @@ internal static class QueueOutput
             ("workers", Number(queue.Workers)),
             ("retry window", TimeText.Show(queue.RetryWindow ?? default)),
             ("run timeout", DurationFormat.Of(queue.RunTimeout)),
-            ("limits", string.Join(", ", RulesOf(queue))));
+            ("limits", string.Join(", ", RulesOf(queue.Limits))),
+            ("declared in code", string.Join(", ", RulesOf(queue.DeclaredLimits))));
     }
 
     // Uncommon queue conditions. They are shown as notes because dedicated columns would be mostly zeros.
@@ -84,13 +85,12 @@ internal static class QueueOutput
             (queue.Throttled > 0, $"{queue.Throttled} throttled by key limits"),
         ]);
 
-    private static IEnumerable<string> RulesOf(QueueInfo queue) => Those(
+    private static IEnumerable<string> RulesOf(QueueLimits? limits) => Those(
         [
-            (queue.Limits?.MaxConcurrency is not null, $"max concurrency {queue.Limits?.MaxConcurrency}"),
-            (queue.Limits?.Rate is not null, Show(queue.Limits?.Rate)),
-            (queue.Limits?.MaxConcurrencyPerKey is not null,
-                $"max concurrency {queue.Limits?.MaxConcurrencyPerKey} per key"),
-            (queue.Limits?.KeyRate is not null, $"{Show(queue.Limits?.KeyRate)} per key"),
+            (limits?.MaxConcurrency is not null, $"max concurrency {limits?.MaxConcurrency}"),
+            (limits?.Rate is not null, Show(limits?.Rate)),
+            (limits?.MaxConcurrencyPerKey is not null, $"max concurrency {limits?.MaxConcurrencyPerKey} per key"),
+            (limits?.KeyRate is not null, $"{Show(limits?.KeyRate)} per key"),
         ]);
 
     private static IEnumerable<string> Those((bool Hold, string Text)[] notes) =>

@@ -55,7 +55,7 @@ internal sealed class QueuePutCommand
 
     private readonly Option<bool> _reset = new("--reset")
     {
-        Description = "Reset omitted settings to their defaults.",
+        Description = "Reset omitted settings to their defaults, and remove the limits that an application declared.",
     };
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
@@ -112,6 +112,7 @@ internal sealed class QueuePutCommand
             SucceededRetention = parsed.GetValue(_keep) ?? present.SucceededRetention,
             FailedRetention = parsed.GetValue(_failedRetention) ?? present.FailedRetention,
             Aging = parsed.GetValue(_aging) ?? present.Aging,
+            ResetDeclaredLimits = parsed.GetValue(_reset),
         };
     }
 

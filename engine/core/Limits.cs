@@ -452,6 +452,14 @@ public static class Limits
     /// <remarks>This is about the memory that its row and its index entry use.</remarks>
     public const int VersionBytes = 64;
 
+    /// <summary>The number of versions that a namespace may retain for each job of its job quota.</summary>
+    /// <remarks>A version outlives its job by a day, so this allows one job after another every 15 minutes.</remarks>
+    public const int VersionsPerJob = 100;
+
+    /// <summary>The number of versions that a namespace without a job quota may retain.</summary>
+    /// <remarks>This is about 640 MB, or 115 new keys per second all day.</remarks>
+    public const int VersionsPerNamespaceDefault = 10_000_000;
+
     /// <summary>The maximum number of finished jobs retained per queue.</summary>
     public const long OutcomesKeptPerQueue = 1_000_000;
 

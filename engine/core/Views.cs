@@ -47,6 +47,9 @@ public readonly record struct QueueView(
 
     public QueueLimits Limits { get; init; }
 
+    /// <summary>The part of <see cref="Limits"/> that an application has declared in code.</summary>
+    public QueueLimits DeclaredLimits { get; init; }
+
     public RetentionPolicy History { get; init; }
 
     /// <summary>

@@ -44,10 +44,12 @@ internal sealed partial class QueueEndpoint(Replica node) : QueueService.QueueSe
                 | PolicyValidator.QueueLimits("limits", request.Limits)
                 | PolicyValidator.History("retention", request.Retention)
                 | PolicyValidator.Aging("aging", request.Aging)
-                | (request.Set.Length == 0 ? null : FieldValidator.Name("set", request.Set)));
+                | (request.Set.Length == 0 ? null : FieldValidator.Name("set", request.Set))
+                | (request is { Set.Length: > 0, ResetDeclaredLimits: true }
+                    ? InvalidField("reset_declared_limits", "it cannot be combined with set. Omit one of them.")
+                    : null));
             var caller = Caller.Of(context);
-            ThrowIf(caller.IsOwnOnly
-                && !caller.Owns(node.Host.Read(engine => engine.Schedules.OwnerOfSet(space, request.Set)))
+            ThrowIf(caller.IsOwnOnly && !MayDeclare(caller, space, request)
                 ? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space)
                 : null);
             var defaults = (request.Retry is null ? RunPolicy.Unset : PolicyMapper.PolicyOf(request.Retry)) with
@@ -60,6 +62,7 @@ internal sealed partial class QueueEndpoint(Replica node) : QueueService.QueueSe
                 History = PolicyMapper.HistoryOf(request.Retention),
                 AgingMs = request.Aging is null ? 0 : Times.CeilingMs(request.Aging),
                 Application = Principal.MarkOf(request.Set),
+                ResetsDeclared = request.ResetDeclaredLimits,
             };
             return await PutAsync(put, space, request.Name, context);
         });
@@ -122,6 +125,10 @@ internal sealed partial class QueueEndpoint(Replica node) : QueueService.QueueSe
             var pause = new PauseQueue(space, request.Name, isPaused) { Note = isPaused ? request.Note : "" };
             return PutAsync(pause, space, request.Name, context);
         });
+
+    private bool MayDeclare(Caller caller, string space, PutQueueRequest request) =>
+        caller.Principal.MayTakeFrom(space, request.Name)
+        && caller.Owns(node.Host.Read(engine => engine.Schedules.OwnerOfSet(space, request.Set)));
 
     // Hides queues that a restricted caller cannot lease from. Also clears the last error, which may come from another
     // application's job.

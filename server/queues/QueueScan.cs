@@ -125,6 +125,7 @@ internal sealed class QueueScan(Replica node)
             RetryWindow = Times.ToDuration(PolicyMapper.TriedMs(queue.Rules)),
             RunTimeout = PolicyMapper.ToRunTimeout(queue.Rules.RunTimeoutMs),
             Limits = PolicyMapper.ToMessage(queue.Limits),
+            DeclaredLimits = PolicyMapper.ToMessage(queue.DeclaredLimits),
             Retention = PolicyMapper.ToMessage(queue.History),
             Aging = queue.AgingMs == 0 ? null : Times.ToDuration(queue.AgingMs),
             TypicalDuration = DrainRateEstimate.ToDuration(stats.UsualRunUs),

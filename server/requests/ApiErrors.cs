@@ -421,6 +421,7 @@ internal static class ApiErrors
         ResultCode.NotYourSet => AuthErrors.NotYourSet(what),
         ResultCode.NotYourKey => AuthErrors.NotYourKey(what),
         ResultCode.LimitOverridden => AuthErrors.LimitOverridden(what),
+        ResultCode.NotYourLimits => AuthErrors.NotYourLimits(what),
         ResultCode.AlertNotFound => new(StatusCode.NotFound, ErrorReason.AlertNotFound,
             $"Alert {what} is not firing. List alerts with: schedctl status", ("alert", what)),
         ResultCode.TooManyNamespaces => LimitReached("namespaces", Limits.NamespacesMax),

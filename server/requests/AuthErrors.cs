@@ -70,7 +70,14 @@ internal static class AuthErrors
 
     public static ApiError LimitOverridden(string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
-        $"A limit of queue '{queue}' was set by an operator or another application, and was not changed.",
+        $"An operator's limit on queue '{queue}' overrides a declared limit. The other declared limits were applied. "
+        + $"To see the limits, run: schedctl queue get {queue}",
+        ("queue", queue));
+
+    public static ApiError NotYourLimits(string queue) => new(
+        StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
+        $"Another application has declared the limits of queue '{queue}', so none were changed. To remove them and "
+        + $"the queue's other settings, run: schedctl queue put {queue} --reset",
         ("queue", queue));
 
     public static ApiError NoPing() => new(

@@ -29,6 +29,11 @@ internal sealed class NamespaceErrors(string space, Func<NamespaceLimits> readLi
         ResultCode.PayloadQuota => Quota(
             "bytes", "bytes of unfinished jobs, batch follow-ups and key versions", MayHave.PayloadBytes),
         ResultCode.SubmitQuota => Quota("submits", "submitted jobs per second", MayHave.SubmitsPerSecond),
+        ResultCode.VersionQuota => Quota(
+            "jobs",
+            $"versions of keys and schedules (each expires after a day; a job quota allows {Limits.VersionsPerJob} "
+                + "per job)",
+            MayHave.Versions),
         _ => ApiErrors.Of(code, what),
     };
 

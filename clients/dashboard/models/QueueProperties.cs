@@ -16,6 +16,18 @@ public static class QueueProperties
             yield return ("Max concurrency per key", NumberText.Count(perKey));
         }
 
+        if (queue.DeclaredLimits is { } declared)
+        {
+            string?[] names =
+            [
+                declared.Rate is null ? null : "rate limit",
+                declared.MaxConcurrency is null ? null : "max concurrency",
+                declared.KeyRate is null ? null : "rate limit per key",
+                declared.MaxConcurrencyPerKey is null ? null : "max concurrency per key",
+            ];
+            yield return ("Declared in code", string.Join(", ", names.OfType<string>()));
+        }
+
         if (queue.Retry is { } retry)
         {
             var time = queue.RetryWindow is { } span ? $", for {DurationFormat.Short(span)}" : "";

@@ -24,7 +24,8 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
     {
         _changes.ForgetBefore(entry.SteadyMs - Limits.AuditKeptMs);
         _logins.ForgetBefore(entry.SteadyMs - Limits.AuditKeptMs);
-        if (result.Code != ResultCode.Done || IsNormalWork || Describe(command, result, before) is not { } row)
+        var isApplied = result.Code is ResultCode.Done or ResultCode.LimitOverridden;
+        if (!isApplied || IsNormalWork || Describe(command, result, before) is not { } row)
         {
             return;
         }

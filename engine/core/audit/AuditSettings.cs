@@ -8,6 +8,12 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneTable zones, BulkTable bulk)
 {
+    private static readonly (LimitKinds Kind, string Name)[] LimitNames =
+    [
+        (LimitKinds.Concurrency, "max_concurrency"), (LimitKinds.Rate, "rate"),
+        (LimitKinds.KeyConcurrency, "max_concurrency_per_key"), (LimitKinds.KeyRate, "key_rate"),
+    ];
+
     /// <summary>Returns null if the command changes no settings or its target does not exist.</summary>
     public AuditSetting[]? Of(Command command) =>
         AllOf(command) is { } all ? [.. all.Where(static setting => setting.Value.Length > 0)] : null;
@@ -59,6 +65,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
             new("rate", Text(limits.All.Rate)),
             new("max_concurrency_per_key", Count(limits.PerKey.MaxConcurrency)),
             new("key_rate", Text(limits.PerKey.Rate)),
+            new("declared_limits", Text(queue.Declared)),
             new("retention", Span(queue.History.SucceededHours * RetentionPolicy.HourMs)),
             new("failed_retention", Span(queue.History.FailedHours * RetentionPolicy.HourMs)),
             new("aging", Span(queue.AgingMs)),
@@ -75,6 +82,9 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
     private static string Text(Rate rate) => rate.IsSet
         ? $"{Text(rate.Count)}/{Span(rate.PeriodMs)} burst {Text(rate.Burst)}"
         : "";
+
+    private static string Text(LimitKinds kinds) =>
+        string.Join(' ', LimitNames.Where(limit => kinds.HasFlag(limit.Kind)).Select(static limit => limit.Name));
 
     private static string Text(bool flag) => flag ? "true" : "false";
 

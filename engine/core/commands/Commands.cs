@@ -62,6 +62,9 @@ public sealed record PutQueue(string Namespace, string Name, RunPolicy Defaults)
     /// limits, and cannot override a limit set by an operator or another application.
     /// </summary>
     public long Application { get; init; }
+
+    /// <summary>Whether an operator's command also removes the declared limits. Otherwise omitted ones stay.</summary>
+    public bool ResetsDeclared { get; init; }
 }
 
 /// <summary>Deletes a queue, which must have no live jobs, schedules or workers.</summary>
@@ -137,7 +140,7 @@ public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : C
 public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDuplicateRun) : Command;
 
 /// <summary>
-/// Changes the due time of jobs, given as an absolute time or a delay. Dead jobs are requeued for that time.
+/// Changes the due time of jobs, given as an absolute time or a delay. Operators can also requeue dead jobs.
 /// </summary>
 public sealed record RescheduleJobs(
     string Namespace, JobRef[] Jobs, long DueMs, bool DueIsDelay, bool AllowDuplicateRun)

@@ -133,10 +133,7 @@ public enum ResultCode : byte
 
     TooManyBatches = 47,
 
-    /// <summary>
-    /// A limit that an application declares did not take effect, because an operator has set it or another application
-    /// has declared the queue's limits.
-    /// </summary>
+    /// <summary>An operator has set a limit that an application declares. Its other limits took effect.</summary>
     LimitOverridden = 48,
 
     /// <summary>The batch has reached its limit of <see cref="Limits.JobsPerBatch"/> jobs.</summary>
@@ -147,4 +144,10 @@ public enum ResultCode : byte
 
     /// <summary>The unique key is held by a job that the caller may not cancel.</summary>
     NotYourKey = 51,
+
+    /// <summary>Another application has declared the queue's limits. Nothing changed.</summary>
+    NotYourLimits = 52,
+
+    /// <summary>The namespace has reached <see cref="NamespaceLimits.Versions"/>.</summary>
+    VersionQuota = 53,
 }

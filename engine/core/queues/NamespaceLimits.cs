@@ -18,6 +18,9 @@ public readonly record struct NamespaceLimits(
         Limits.QueuesPerNamespaceDefault, Limits.SchedulesPerNamespaceDefault, Limits.JobsMax,
         Limits.PayloadBytesPerNamespaceMax, Limits.RateMax);
 
+    /// <summary>The maximum number of retained versions of unique keys and schedule names.</summary>
+    public long Versions => Jobs == Limits.JobsMax ? Limits.VersionsPerNamespaceDefault : Jobs * Limits.VersionsPerJob;
+
     public Rate SubmitRate => SubmitsPerSecond == Limits.RateMax
         ? default
         : new Rate((int)SubmitsPerSecond, 1_000, (int)SubmitsPerSecond);

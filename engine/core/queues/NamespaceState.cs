@@ -74,7 +74,13 @@ internal sealed class NamespaceState(uint number, string name)
 
     /// <summary>Checks a submission against the rate, job count and payload size quotas.</summary>
     public ResultCode CapacityForSubmit(int jobs, long payloadBytes, long nowMs) =>
-        _submits.Allows(in _submitRate, nowMs) ? CapacityFor(jobs, payloadBytes) : ResultCode.SubmitQuota;
+        AllowsSubmit(nowMs) ? CapacityFor(jobs, payloadBytes) : ResultCode.SubmitQuota;
+
+    /// <summary>Checks a submission that adds no job. Only growth is checked against the byte quota.</summary>
+    public ResultCode CapacityForChange(long addedBytes, long nowMs) =>
+        !AllowsSubmit(nowMs) ? ResultCode.SubmitQuota
+        : addedBytes > 0 ? CapacityForBytes(addedBytes)
+        : ResultCode.Done;
 
     /// <summary>Whether the quota allows a whole block of jobs.</summary>
     public bool HasCapacityFor(int jobs, long payloadBytes, long nowMs) =>
@@ -117,6 +123,8 @@ internal sealed class NamespaceState(uint number, string name)
         _reservedJobs = fields.Pass(_reservedJobs);
         _reservedBytes = fields.Pass(_reservedBytes);
     }
+
+    private bool AllowsSubmit(long nowMs) => _submits.Allows(in _submitRate, nowMs);
 
     private ResultCode CapacityFor(int jobs, long payloadBytes) =>
         LiveJobs + _reservedJobs + jobs > _limits.Jobs ? ResultCode.JobQuota : CapacityForBytes(payloadBytes);

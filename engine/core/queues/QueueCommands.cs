@@ -48,6 +48,11 @@ internal sealed class QueueCommands(
         }
 
         var isKnown = space.Queues.TryGetValue(put.Name, out var number);
+        if (!isKnown && put.Application != 0 && !space.CreateQueues)
+        {
+            return Result.Of(ResultCode.QueueNotFound);
+        }
+
         if (!isKnown && queues.CapacityFor(space) is not ResultCode.Done and var rejection)
         {
             return Result.Of(rejection);
@@ -59,8 +64,8 @@ internal sealed class QueueCommands(
             return Result.Of(Declare(queue, put.Application, put.Limits));
         }
 
-        // A declared limit stays the application's unless the operator gives it a different value.
-        queue.Declared &= ~(put.Limits.Kinds & put.Limits.DifferenceTo(queue.Limits));
+        // Every limit in an operator's command becomes the operator's, even if its value does not change.
+        queue.Declared = put.ResetsDeclared ? LimitKinds.None : queue.Declared & ~put.Limits.Kinds;
         queue.Defaults = put.Defaults with { Delivery = Delivery.AtLeastOnce };
         queue.AgingMs = put.AgingMs;
         queues.SetHistory(queue, put.History);
@@ -73,7 +78,7 @@ internal sealed class QueueCommands(
     {
         if (queue.Declared != LimitKinds.None && queue.DeclaredBy != application)
         {
-            return ResultCode.LimitOverridden;
+            return ResultCode.NotYourLimits;
         }
 
         var overridden = queue.Limits.Kinds & ~queue.Declared;

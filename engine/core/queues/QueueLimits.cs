@@ -8,13 +8,11 @@ public readonly record struct QueueLimits(RunLimit All, RunLimit PerKey)
     public bool HasRate => All.Rate.IsSet || PerKey.Rate.IsSet;
 
     /// <summary>The limits that are set.</summary>
-    internal LimitKinds Kinds => DifferenceTo(default);
-
-    internal LimitKinds DifferenceTo(QueueLimits other) =>
-        (All.MaxConcurrency == other.All.MaxConcurrency ? LimitKinds.None : LimitKinds.Concurrency)
-        | (All.Rate.IsSameAs(other.All.Rate) ? LimitKinds.None : LimitKinds.Rate)
-        | (PerKey.MaxConcurrency == other.PerKey.MaxConcurrency ? LimitKinds.None : LimitKinds.KeyConcurrency)
-        | (PerKey.Rate.IsSameAs(other.PerKey.Rate) ? LimitKinds.None : LimitKinds.KeyRate);
+    internal LimitKinds Kinds =>
+        (All.MaxConcurrency > 0 ? LimitKinds.Concurrency : LimitKinds.None)
+        | (All.Rate.IsSet ? LimitKinds.Rate : LimitKinds.None)
+        | (PerKey.MaxConcurrency > 0 ? LimitKinds.KeyConcurrency : LimitKinds.None)
+        | (PerKey.Rate.IsSet ? LimitKinds.KeyRate : LimitKinds.None);
 
     /// <summary>Returns these limits, with those of the given kinds taken from <paramref name="other"/>.</summary>
     internal QueueLimits With(LimitKinds kinds, QueueLimits other) => new(
@@ -55,6 +53,4 @@ public readonly record struct RunLimit(int MaxConcurrency, Rate Rate)
 public readonly record struct Rate(int Count, long PeriodMs, int Burst)
 {
     public bool IsSet => Count > 0;
-
-    internal bool IsSameAs(Rate other) => this == other || !(IsSet || other.IsSet);
 }

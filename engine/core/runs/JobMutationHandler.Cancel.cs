@@ -47,15 +47,17 @@ internal sealed partial class JobMutationHandler
             return Result.Of(ResultCode.NotYourKey);
         }
 
-        // A quota never prevents cancelling a job. The excess is at most one version for each job that it admitted.
-        if (!isHeld && queues.Versions.CapacityFor(space, in version) is not ResultCode.Done and var full)
+        var capacity = isHeld
+            ? queues.Versions.CapacityForRow(space, in version, isRemoval: true)
+            : queues.Versions.CapacityFor(space, in version);
+        if (capacity != ResultCode.Done)
         {
-            return Result.Of(full);
+            return Result.Of(capacity);
         }
 
         // From here on the command cannot fail.
-        queues.Versions.Record(space, in version);
-        return new Result(ResultCode.Done, isHeld ? CancelWithPredecessors(holder) : [], []);
+        queues.Versions.Record(space, in version, isSubmission: !isHeld);
+        return new Result(ResultCode.Done, isHeld ? CancelWithPredecessors(holder, cancel.Owner) : [], []);
     }
 
     public ItemResult Cancel(long seq, bool isForced)
@@ -97,13 +99,16 @@ internal sealed partial class JobMutationHandler
     /// <summary>Cancels a waiting job that is replaced by a newer job with the same unique key.</summary>
     public void Replace(long seq, long newer) => EndWaiting(seq, isDeleted: false, replacedBy: newer);
 
-    // Cancels the holder of a unique key and the leased jobs that the key would otherwise revert to.
-    private ItemResult[] CancelWithPredecessors(long holder)
+    // Cancels the holder of a unique key and the caller's leased jobs that the key would otherwise revert to.
+    private ItemResult[] CancelWithPredecessors(long holder, long owner)
     {
         List<long> seqs = [holder];
-        while (runs.Successions.TryFindOlder(seqs[^1], out var takeover))
+        for (var seq = holder; runs.Successions.TryFindOlder(seq, out var takeover); seq = takeover.Older)
         {
-            seqs.Add(takeover.Older);
+            if (takeover.Terms.YieldsTo(owner))
+            {
+                seqs.Add(takeover.Older);
+            }
         }
 
         return [.. seqs.Select(seq => Cancel(seq, isForced: false))];

@@ -82,7 +82,10 @@ internal sealed partial class JobMutationHandler(
     {
         if (!runs.Live[seq])
         {
-            return Requeue(seq, dueMs, change.DueIsDelay, change.AllowDuplicateRun);
+            // This is a requeue, which only operators may do.
+            return change.IsByOwner
+                ? ResultCode.AlreadyFinished
+                : Requeue(seq, dueMs, change.DueIsDelay, change.AllowDuplicateRun);
         }
 
         if (IsLeased(seq))

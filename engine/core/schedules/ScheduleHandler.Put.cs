@@ -72,7 +72,7 @@ internal sealed partial class ScheduleHandler
             return result;
         }
 
-        queues.Versions.Record(space, VersionOf(space, in spec));
+        queues.Versions.Record(space, VersionOf(space, in spec), isSubmission: true);
 
         // An unfinished delete has paused the schedule. If this put supersedes it, nothing else would end the pause.
         if (schedules.TryGetSlotByName(NumberOf(space, in spec), out var slot) && schedules[slot].IsHalfDeleted)

@@ -43,14 +43,22 @@ internal sealed partial class ScheduleHandler(
             return new ItemResult(ResultCode.Superseded);
         }
 
+        var isKnown = schedules.TryGetSlotByName(JobIds.KeyNumberOf(entry.HashKey, space.Number, name), out var slot);
+        var capacity = isKnown
+            ? queues.Versions.CapacityForRow(space, in version, isRemoval: true)
+            : queues.Versions.CapacityFor(space, in version);
+        if (capacity != ResultCode.Done)
+        {
+            return new ItemResult(capacity);
+        }
+
         // A versioned delete of a missing schedule succeeds, because it may have overtaken the put.
-        var result = schedules.TryGetSlotByName(JobIds.KeyNumberOf(entry.HashKey, space.Number, name), out var slot)
+        var result = isKnown
             ? Change(slot, change, new ChangeAuthor(entry.Caller, change.Call))
-            : new ItemResult(
-                version.IsNone ? ResultCode.ScheduleNotFound : queues.Versions.CapacityFor(space, in version));
+            : new ItemResult(version.IsNone ? ResultCode.ScheduleNotFound : ResultCode.Done);
         if (result.Code == ResultCode.Done)
         {
-            queues.Versions.Record(space, in version);
+            queues.Versions.Record(space, in version, isSubmission: !isKnown);
         }
 
         return result;

@@ -31,7 +31,9 @@ internal sealed class RunFactory(
             DueMs = dueMs,
             DueIsDelay = asked.DueIsDelay && asked.DueMs > 0,
             SubmittedMs = entry.ClockMs,
-            Spec = asked.Spec,
+            Spec = claim.InheritedOwner == 0
+                ? asked.Spec
+                : asked.Spec with { Unique = asked.Spec.Unique! with { Owner = claim.InheritedOwner } },
             Occurrence = occurrence,
         };
         reads.Put(in job);

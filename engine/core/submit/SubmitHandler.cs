@@ -122,7 +122,9 @@ internal sealed partial class SubmitHandler(
 
         // Follow-ups skip the quota check, because a follow-up takes over the quota that its parent job used.
         var version = VersionOf(space, in asked);
-        if (asked.Follows is null && CapacityFor(space, in asked, in version) is not ResultCode.Done and var full)
+        var conflict = uniqueKeys.Check(space.Number, asked.Spec.Unique, out var claim);
+        if (asked.Follows is null
+            && CapacityFor(space, in asked, in version, claim.Replaced) is not ResultCode.Done and var full)
         {
             return new ItemResult(full);
         }
@@ -134,7 +136,7 @@ internal sealed partial class SubmitHandler(
             return busy;
         }
 
-        if (uniqueKeys.Check(space.Number, asked.Spec.Unique, out var claim) is { } rejection)
+        if (conflict is { } rejection)
         {
             return rejection;
         }
@@ -152,7 +154,7 @@ internal sealed partial class SubmitHandler(
         }
 
         // From here on the item cannot fail.
-        queues.Versions.Record(space, in version);
+        queues.Versions.Record(space, in version, isSubmission: false);
         if (asked.Follows is null)
         {
             space.CountSubmits(entry.SteadyMs);
@@ -179,11 +181,15 @@ internal sealed partial class SubmitHandler(
         _ => ResultCode.Done,
     };
 
-    private ResultCode CapacityFor(NamespaceState space, in NewJob asked, in VersionStamp version)
+    // A job takes over the quota of the job that it replaces. That job has a unique key, and therefore an options row.
+    private ResultCode CapacityFor(NamespaceState space, in NewJob asked, in VersionStamp version, long replaced)
     {
-        var bytes = 1L << asked.Spec.SizeClass;
-        var code = runs.IsFull ? ResultCode.TooManyJobs : space.CapacityForSubmit(1, bytes, entry.SteadyMs);
-        return code == ResultCode.Done ? queues.Versions.CapacityFor(space, in version, bytes) : code;
+        var bytes = (1L << asked.Spec.SizeClass) + (queues.Versions.IsNew(in version) ? Limits.VersionBytes : 0);
+        var code = runs.IsFull ? ResultCode.TooManyJobs
+            : replaced > 0 && runs.TryGetSide(replaced, out var side)
+                ? space.CapacityForChange(bytes - (1L << runs.Sides.Peek(side).Terms.SizeClass), entry.SteadyMs)
+            : space.CapacityForSubmit(1, bytes, entry.SteadyMs);
+        return code == ResultCode.Done ? queues.Versions.CapacityForRow(space, in version) : code;
     }
 
     private VersionStamp VersionOf(NamespaceState space, in NewJob asked) =>

@@ -21,17 +21,19 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
         var result = lookup.Show(last);
         var isLeased = result.State == RunState.Leased;
         var isReplacing = rule.OnConflict is UniqueConflict.Replace or UniqueConflict.Latest;
-        var mayTake = terms.YieldsTo(rule.Owner);
-        if (isReplacing && !mayTake)
+
+        // A job that has released its key, or is being cancelled, holds the key against nobody.
+        var isReleased = terms.Scope == UniqueScope.WhilePending;
+        var isFree = isLeased && (isReleased || result.IsCancelling);
+        if (isReplacing && !isFree && !terms.YieldsTo(rule.Owner))
         {
             return new ItemResult(ResultCode.NotYourKey);
         }
 
-        // Taking the key from a leased job also needs permission, because it cancels that job's retries.
-        var isReleased = terms.Scope == UniqueScope.WhilePending;
-        if (isLeased && mayTake && (isReleased || rule.OnConflict == UniqueConflict.Latest))
+        var inheritedOwner = isReplacing && rule.Owner == 0 ? terms.Owner : 0;
+        if (isFree || (isLeased && rule.OnConflict == UniqueConflict.Latest))
         {
-            claim = new KeyClaim(Running: last, terms, MustWait: !isReleased);
+            claim = new KeyClaim(Running: last, terms, MustWait: !isReleased, inheritedOwner);
             return null;
         }
 
@@ -40,7 +42,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
             // The new job replaces the existing one. If the existing job was blocked by a running job, so is the new
             // one.
             runs.Successions.TryFindOlder(last, out var place);
-            claim = new KeyClaim(place.Older, place.Terms, place.MustWait, Replaced: last);
+            claim = new KeyClaim(place.Older, place.Terms, place.MustWait, inheritedOwner, Replaced: last);
             return null;
         }
 
@@ -85,5 +87,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
 /// <param name="Running">The leased job whose key is taken over; 0 for none.</param>
 /// <param name="Terms">The terms on which the leased job holds the key.</param>
 /// <param name="MustWait">Whether the new job must wait for the leased job to finish.</param>
+/// <param name="InheritedOwner">The owner that keeps the key when an operator replaces its job; 0 for none.</param>
 /// <param name="Replaced">The job that the new job replaces; 0 for none.</param>
-internal readonly record struct KeyClaim(long Running, KeyTerms Terms, bool MustWait, long Replaced = 0);
+internal readonly record struct KeyClaim(
+    long Running, KeyTerms Terms, bool MustWait, long InheritedOwner, long Replaced = 0);

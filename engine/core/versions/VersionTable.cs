@@ -26,17 +26,33 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     /// <summary>Whether recording the version would add a row.</summary>
     public bool IsNew(in VersionStamp stamp) => !stamp.IsNone && !_slots.TryGet(stamp.Name, out _);
 
-    /// <summary>Checks that the version can be recorded without exceeding a quota.</summary>
+    /// <summary>
+    /// Checks the quotas for an operation that neither submits nor removes anything. A new row counts as a submission.
+    /// </summary>
+    public ResultCode CapacityFor(NamespaceState space, in VersionStamp stamp) =>
+        IsNew(in stamp)
+        && space.CapacityForChange(Limits.VersionBytes, entry.SteadyMs) is not ResultCode.Done and var full
+            ? full
+            : CapacityForRow(space, in stamp);
+
+    /// <summary>Checks only the number of versions.</summary>
     /// <param name="space">The version's namespace.</param>
     /// <param name="stamp">The version.</param>
-    /// <param name="jobBytes">What the same operation adds to the byte quota besides the version.</param>
-    public ResultCode CapacityFor(NamespaceState space, in VersionStamp stamp, long jobBytes = 0) =>
+    /// <param name="isRemoval">
+    /// Whether the operation cancels a job or deletes a schedule. It may then use twice the quota, so that a full
+    /// namespace can be emptied, but creating and removing in a loop cannot add versions without bound.
+    /// </param>
+    public ResultCode CapacityForRow(NamespaceState space, in VersionStamp stamp, bool isRemoval = false) =>
         !IsNew(in stamp) ? ResultCode.Done
         : _rows.Count >= Limits.JobsMax ? ResultCode.TooManyJobs
-        : space.CapacityForBytes(jobBytes + Limits.VersionBytes);
+        : space.Versions >= space.MayHave.Versions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
+        : ResultCode.Done;
 
     /// <summary>Records the version of an operation that was applied. Does nothing if it has no version.</summary>
-    public void Record(NamespaceState space, in VersionStamp stamp)
+    /// <param name="space">The version's namespace.</param>
+    /// <param name="stamp">The version.</param>
+    /// <param name="isSubmission">Whether a new row counts toward the submission rate.</param>
+    public void Record(NamespaceState space, in VersionStamp stamp, bool isSubmission)
     {
         if (stamp.IsNone)
         {
@@ -47,6 +63,10 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         if (_slots.TryGet(stamp.Name, out var known))
         {
             Remove(known);
+        }
+        else if (isSubmission)
+        {
+            space.CountSubmits(entry.SteadyMs);
         }
 
         // One entry can add more rows than it expires at its start, so each new row also removes an expired row.

@@ -35,7 +35,7 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
 
     public void Note(Command command, Result result, string caller, string? before)
     {
-        if (result.Code != ResultCode.Done)
+        if (result.Code is not (ResultCode.Done or ResultCode.LimitOverridden))
         {
             return;
         }
@@ -124,7 +124,8 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
 
     private string OfQueue(string space, string name) =>
         state.Namespaces.GetValueOrDefault(space)?.Queues.GetValueOrDefault(name) is { } queue
-            ? $"{queue.IsPaused} {queue.Note} {queue.Limits} {_rules.GetValueOrDefault((space, name), NoRules)}"
+            ? $"{queue.IsPaused} {queue.Note} {queue.Limits} {_rules.GetValueOrDefault((space, name), NoRules)} "
+                + string.Join(',', queue.Declared.Keys.Order())
             : "none";
 
     private static string NoRules => $"{RunPolicy.Unset} {default(RetentionPolicy)} 0";

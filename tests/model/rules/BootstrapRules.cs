@@ -102,9 +102,10 @@ internal sealed class BootstrapRules(ModelState state)
             return;
         }
 
-        if (!space.Queues.ContainsKey(put.Name) && !space.HasCapacityForQueue(state))
+        var mayCreate = put.Application == 0 || space.CreateQueues;
+        if (!space.Queues.ContainsKey(put.Name) && !(mayCreate && space.HasCapacityForQueue(state)))
         {
-            Expect.Code(result, ResultCode.QueueQuota);
+            Expect.Code(result, mayCreate ? ResultCode.QueueQuota : ResultCode.QueueNotFound);
             return;
         }
 
@@ -112,7 +113,7 @@ internal sealed class BootstrapRules(ModelState state)
         var queue = space.Queues[put.Name];
         if (put.Application != 0 && queue.Declared.Values.Any(by => by != put.Application))
         {
-            Expect.Code(result, ResultCode.LimitOverridden);
+            Expect.Code(result, ResultCode.NotYourLimits);
             return;
         }
 
@@ -131,25 +132,17 @@ internal sealed class BootstrapRules(ModelState state)
             queue.Rate = new ModelRate(limits.All.Rate, state.SteadyMs);
         }
 
-        if (put.Application != 0)
+        if (put.Application == 0)
         {
-            return;
+            SetPolicy(queue, put);
         }
-
-        var runTimeoutMs = put.Defaults.RunTimeoutMs == 0 ? RunPolicy.NoLimitMs : put.Defaults.RunTimeoutMs;
-        var retries = put.Defaults.MaxAttempts == 0 ? RunPolicy.Default : put.Defaults;
-        queue.Defaults = retries with { RunTimeoutMs = runTimeoutMs, Delivery = Delivery.AtLeastOnce };
-        queue.History = put.History;
-        state.LongestHistoryHours = Math.Max(
-            state.LongestHistoryHours, Math.Max(put.History.SucceededHours, put.History.FailedHours));
-        queue.AgingMs = put.AgingMs;
 
         // Returns the value that one limit has after the command. The default value means no limit.
         T Choose<T>(int limit, T wanted, T current)
             where T : struct
         {
             var (isWanted, isDeclared) = (!wanted.Equals(default(T)), queue.Declared.ContainsKey(limit));
-            if (put.Application == 0 && isDeclared && (!isWanted || wanted.Equals(current)))
+            if (put.Application == 0 && isDeclared && !isWanted && !put.ResetsDeclared)
             {
                 return current;
             }
@@ -168,6 +161,17 @@ internal sealed class BootstrapRules(ModelState state)
 
             return wanted;
         }
+    }
+
+    private void SetPolicy(ModelQueue queue, PutQueue put)
+    {
+        var runTimeoutMs = put.Defaults.RunTimeoutMs == 0 ? RunPolicy.NoLimitMs : put.Defaults.RunTimeoutMs;
+        var retries = put.Defaults.MaxAttempts == 0 ? RunPolicy.Default : put.Defaults;
+        queue.Defaults = retries with { RunTimeoutMs = runTimeoutMs, Delivery = Delivery.AtLeastOnce };
+        queue.History = put.History;
+        state.LongestHistoryHours = Math.Max(
+            state.LongestHistoryHours, Math.Max(put.History.SucceededHours, put.History.FailedHours));
+        queue.AgingMs = put.AgingMs;
     }
 
     private void Delete(DeleteQueue delete, Result result)

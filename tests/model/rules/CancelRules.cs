@@ -43,9 +43,10 @@ internal sealed class CancelRules(ModelState state)
         var version = ModelVersion.OfKey(cancel.Key, cancel.Version, cancel.Owner);
         var runs = state.Keys.JobsOf(space.Name, cancel.Key);
         var code = space.Versions.IsSuperseded(version) ? ResultCode.Superseded
-            : runs.Length == 0 ? space.CapacityFor(version, state)
-            : Array.TrueForAll(runs, run => ModelKeys.MayDisplace(cancel.Owner, run)) ? ResultCode.Done
+            : runs.Length == 0 ? space.CapacityFor(version, state, result.Code)
+            : ModelKeys.MayDisplace(cancel.Owner, runs[0]) ? space.CapacityForRemoval(version)
             : ResultCode.NotYourKey;
+        runs = Array.FindAll(runs, run => ModelKeys.MayDisplace(cancel.Owner, run));
         Expect.Code(result, code);
         Expect.Number(result.Items.Length, code == ResultCode.Done ? runs.Length : 0, "The number of answers");
         if (code != ResultCode.Done)
@@ -53,7 +54,7 @@ internal sealed class CancelRules(ModelState state)
             return;
         }
 
-        space.Versions.Record(version, state.SteadyMs);
+        space.Record(version, isRemoval: runs.Length > 0, state.SteadyMs);
         foreach (var (run, item) in runs.Zip(result.Items))
         {
             Expect.Answer(item, Cancel(run, isForced: false, effects), run, $"cancel of {version.Name}");

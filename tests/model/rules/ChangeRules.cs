@@ -106,7 +106,9 @@ internal sealed class ChangeRules(ModelState state)
 
         if (!run.IsLive)
         {
-            return Requeue(run, dueMs, change.DueIsDelay, change.AllowDuplicateRun);
+            return change.IsByOwner
+                ? ResultCode.AlreadyFinished
+                : Requeue(run, dueMs, change.DueIsDelay, change.AllowDuplicateRun);
         }
 
         PutAt(run, dueMs, change.DueIsDelay);

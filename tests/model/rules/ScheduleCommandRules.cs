@@ -101,7 +101,8 @@ internal sealed class ScheduleCommandRules(ModelState state)
             }
 
             var known = state.Schedules.GetValueOrDefault((put.Namespace, name));
-            var code = PutInOrder(space, known, in put.Schedules[i], put.Queues[put.Schedules[i].Job.Queue], records);
+            var queue = put.Queues[put.Schedules[i].Job.Queue];
+            var code = PutInOrder(space, known, in put.Schedules[i], queue, records, result.Items[i].Code);
             var now = state.Schedules.GetValueOrDefault((put.Namespace, name));
             var hasRevision = code != space.WhyNoQueue && code != ResultCode.Partial;
             ExpectAnswer(result.Items[i], code, hasRevision ? now : null, $"put of '{name}'");
@@ -109,14 +110,17 @@ internal sealed class ScheduleCommandRules(ModelState state)
     }
 
     private ResultCode PutInOrder(
-        ModelNamespace space, ModelSchedule? known, in ScheduleSpec spec, string queueName, RecordRules records)
+        ModelNamespace space, ModelSchedule? known, in ScheduleSpec spec, string queueName, RecordRules records,
+        ResultCode actual)
     {
         var version = ModelVersion.OfSchedule(Text(spec.Name), spec.Version, spec.VersionOwner);
-        var code = space.Versions.IsSuperseded(version) ? ResultCode.Superseded : space.CapacityFor(version, state);
+        var code = space.Versions.IsSuperseded(version)
+            ? ResultCode.Superseded
+            : space.CapacityFor(version, state, actual);
         code = code == ResultCode.Done ? Put(space, known, in spec, queueName, records) : code;
         if (version.Number > 0 && code is ResultCode.Done or ResultCode.Duplicate)
         {
-            space.Versions.Record(version, state.SteadyMs);
+            space.Record(version, isRemoval: false, state.SteadyMs);
             if (known is { IsPausedByDelete: true })
             {
                 Change(known, new ChangeSchedules(space.Name, [], ScheduleChange.Resume));
@@ -233,7 +237,9 @@ internal sealed class ScheduleCommandRules(ModelState state)
             var known = state.Schedules.GetValueOrDefault((change.Namespace, name));
             var version = ModelVersion.OfSchedule(name, change.Versions.ElementAtOrDefault(i), change.VersionOwner);
             var outcome = space.Versions.IsSuperseded(version) ? ResultCode.Superseded
-                : known is null ? version.Number == 0 ? ResultCode.ScheduleNotFound : space.CapacityFor(version, state)
+                : known is null && version.Number == 0 ? ResultCode.ScheduleNotFound
+                : known is null ? space.CapacityFor(version, state, result.Items[i].Code)
+                : space.CapacityForRemoval(version) is not ResultCode.Done and var full ? full
                 : result.Items[i].Code == ResultCode.Partial ? DeleteInPart(known, change.Change, findSchedule)
                 : Change(known, change);
             if (result.Items[i].Code != outcome)
@@ -242,7 +248,7 @@ internal sealed class ScheduleCommandRules(ModelState state)
                     $"{change.Change} of {known}: {result.Items[i]} instead of {outcome}.");
             }
 
-            space.Versions.Record(outcome == ResultCode.Done ? version : default, state.SteadyMs);
+            space.Record(outcome == ResultCode.Done ? version : default, isRemoval: known is not null, state.SteadyMs);
         }
     }
 

@@ -146,7 +146,20 @@ internal sealed class SubmitRules(ModelState state)
     private ResultCode RejectionOf(ModelNamespace space, NewJob spec, ItemResult result) =>
         result.Code == ResultCode.SubmitQuota && space.Submits.Rule.IsSet
             ? ResultCode.SubmitQuota
-            : space.CapacityFor(spec, state, VersionOf(spec));
+            : space.CapacityFor(spec, state, VersionOf(spec), ReplacedBy(space, spec));
+
+    private ModelRun? ReplacedBy(ModelNamespace space, NewJob spec) =>
+        state.Keys.HolderOf(space.Name, spec.Spec.Unique) is { IsWaiting: true } last
+        && RejectionOf(spec.Spec.Unique!, last) is null
+            ? last
+            : null;
+
+    // An operator's job that replaces or follows another job keeps that job's key owner.
+    private static NewJob WithInheritedOwner(NewJob spec, ModelRun? last) =>
+        last is not null
+        && spec.Spec.Unique is { Owner: 0, OnConflict: UniqueConflict.Replace or UniqueConflict.Latest } rule
+            ? spec with { Spec = spec.Spec with { Unique = rule with { Owner = last.Spec.Spec.Unique!.Owner } } }
+            : spec;
 
     // Finds the schedule that a manually triggered run belongs to. Such a run counts toward that schedule's concurrency
     // limit.
@@ -180,10 +193,11 @@ internal sealed class SubmitRules(ModelState state)
     // Returns the rejection code for a unique key conflict; null if the new job is accepted.
     private static ResultCode? RejectionOf(UniqueRule rule, ModelRun last) => rule.OnConflict switch
     {
+        _ when last.State == RunState.Leased
+            && (last.IsCancelling || last.Spec.Spec.Unique!.Scope == UniqueScope.WhilePending) => null,
         UniqueConflict.Reject when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.UniqueConflict,
         UniqueConflict.ReturnExisting when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.ReturnedExisting,
         _ when !ModelKeys.MayDisplace(rule.Owner, last) => ResultCode.NotYourKey,
-        _ when last.State == RunState.Leased && last.Spec.Spec.Unique!.Scope == UniqueScope.WhilePending => null,
         UniqueConflict.ReturnExisting => ResultCode.ReturnedExisting,
         UniqueConflict.Latest => null,
         UniqueConflict.Replace when last.IsWaiting => null,
@@ -208,7 +222,7 @@ internal sealed class SubmitRules(ModelState state)
             FirstQueue = queue,
             Id = id.Length > 0 ? id : ModelIds.FromSeq(seq),
             HasClientId = id.Length > 0,
-            Spec = spec,
+            Spec = WithInheritedOwner(spec, last),
             DueMs = dueMs,
             SubmittedMs = state.ClockMs,
             FirstDueMs = Math.Max(dueMs, state.ClockMs),

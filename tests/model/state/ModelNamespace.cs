@@ -64,12 +64,38 @@ internal sealed class ModelNamespace(string name)
     }
 
     /// <summary>Returns the error code of the quota that this job would exceed, or Done if the job fits.</summary>
-    public ResultCode CapacityFor(NewJob job, ModelState state, ModelVersion version = default) =>
-        CapacityFor(1, BytesOf(job) + Versions.BytesFor(version), state);
+    public ResultCode CapacityFor(NewJob job, ModelState state, ModelVersion version = default, ModelRun? old = null)
+    {
+        var bytes = BytesOf(job) + Versions.BytesFor(version) - (old is null ? 0 : BytesOf(old.Spec));
+        var code = bytes <= 0 ? ResultCode.Done : CapacityFor(old is null ? 1 : null, bytes, state);
+        return code == ResultCode.Done && IsFullFor(version, times: 1) ? ResultCode.VersionQuota : code;
+    }
 
-    /// <summary>Checks whether a version fits in the byte quota. A retained version can always be raised.</summary>
-    public ResultCode CapacityFor(ModelVersion version, ModelState state) =>
-        Versions.BytesFor(version) is > 0 and var bytes ? CapacityFor(jobs: null, bytes, state) : ResultCode.Done;
+    /// <summary>
+    /// Checks whether a version without a job fits in the quotas. A retained version can always be raised. As for jobs,
+    /// the model trusts the engine's rate limit errors.
+    /// </summary>
+    public ResultCode CapacityFor(ModelVersion version, ModelState state, ResultCode actual) =>
+        Versions.BytesFor(version) == 0 ? ResultCode.Done
+        : actual == ResultCode.SubmitQuota && Submits.Rule.IsSet ? actual
+        : CapacityFor(jobs: null, Versions.BytesFor(version), state) is not ResultCode.Done and var full ? full
+        : IsFullFor(version, times: 1) ? ResultCode.VersionQuota
+        : ResultCode.Done;
+
+    /// <summary>Checks the version of an operation that cancels a job or deletes a schedule.</summary>
+    public ResultCode CapacityForRemoval(ModelVersion version) =>
+        IsFullFor(version, times: 2) ? ResultCode.VersionQuota : ResultCode.Done;
+
+    /// <summary>Records a version without a job. A new version is a submission, except in a removal.</summary>
+    public void Record(ModelVersion version, bool isRemoval, long nowMs)
+    {
+        if (!isRemoval && Versions.BytesFor(version) > 0 && !Submits.TryTake(nowMs))
+        {
+            throw new ModelMismatchException($"{version} was accepted above the namespace's submission rate.");
+        }
+
+        Versions.Record(version, nowMs);
+    }
 
     /// <summary>
     /// Checks whether this many jobs and payload bytes fit in the quotas. A batch's follow-up jobs count as soon as the
@@ -94,6 +120,9 @@ internal sealed class ModelNamespace(string name)
             : sizes.Sum() + Versions.Bytes + bytes > Limits.PayloadBytes ? ResultCode.PayloadQuota
             : ResultCode.Done;
     }
+
+    private bool IsFullFor(ModelVersion version, int times) => Versions.BytesFor(version) > 0
+        && Versions.Count >= times * (Limits.Jobs == 1_000_000_000 ? 10_000_000 : 100 * Limits.Jobs);
 
     private static long BytesOf(NewJob job) => Math.Max(1, BitOperations.RoundUpToPowerOf2((uint)job.Spec.Bytes));
 }

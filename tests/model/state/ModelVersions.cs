@@ -10,6 +10,8 @@ internal sealed class ModelVersions
     /// <summary>What the versions count toward the byte quota.</summary>
     public long Bytes => 64L * _highest.Count;
 
+    public int Count => _highest.Count;
+
     public bool IsSuperseded(ModelVersion version) =>
         version.Number > 0 && version.Number <= _highest.GetValueOrDefault(version.Name).Number;
 

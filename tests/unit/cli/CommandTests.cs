@@ -303,6 +303,7 @@ public sealed class CommandTests
         Assert.Equal((2, 100), (put.Limits.MaxConcurrency, put.Limits.Rate.Count));
         Assert.Equal(0, await terminal.RunAsync("queue put sms --max-concurrency 2 --reset"));
         Assert.Null(put.Limits.Rate);
+        Assert.True(put.ResetDeclaredLimits);
         Assert.Equal(["ListQueues", "PutQueue", "PauseQueue", "ListQueues", "ListQueues", "ResumeQueue"], methods[..6]);
     }
 

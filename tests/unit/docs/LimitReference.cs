@@ -34,7 +34,7 @@ internal static class LimitReference
         ("Retention", InEngine(
             nameof(SuccessKeptHours), nameof(FailureKeptHours), nameof(KeptHoursMax), nameof(OutcomesKeptPerQueue),
             nameof(OutcomesKeptPerCluster), nameof(HistoryKeptMsMin), nameof(BulkOperationsKeptMs),
-            nameof(VersionKeptMs), nameof(VersionBytes),
+            nameof(VersionKeptMs), nameof(VersionBytes), nameof(VersionsPerJob), nameof(VersionsPerNamespaceDefault),
             nameof(AuditKeptMs), nameof(AuditRowsMax))),
         ("Requests", [
             .. InEngine(nameof(JobsPerSubmitMax), nameof(SubmitBytesMax)),

@@ -5,7 +5,7 @@ namespace Sched.Wire.Format;
 
 /// <summary>
 /// Binary layout: <c>namespace | name | policy | queue limit | per-key limit | success retention hours varint | failure
-/// retention hours varint | aging ms varint | application 8</c>.
+/// retention hours varint | aging ms varint | application 8 | resets declared 1</c>.
 /// </summary>
 internal static class PutQueueLayout
 {
@@ -20,6 +20,7 @@ internal static class PutQueueLayout
         output.WriteVarint32(command.History.FailedHours);
         output.WriteVarint64(command.AgingMs);
         output.WriteInt64(command.Application);
+        output.WriteBool(command.ResetsDeclared);
     }
 
     public static PutQueue Read(ref ByteReader input) =>
@@ -29,6 +30,7 @@ internal static class PutQueueLayout
             History = new RetentionPolicy(input.ReadVarint32("hours kept"), input.ReadVarint32("hours kept")),
             AgingMs = input.ReadVarint64("aging"),
             Application = input.ReadInt64("application"),
+            ResetsDeclared = input.ReadBool("resets declared"),
         };
 
     // Layout: max concurrency varint | rate count varint | period ms varint | burst varint.

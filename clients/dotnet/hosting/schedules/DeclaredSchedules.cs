@@ -257,7 +257,8 @@ internal sealed partial class DeclaredSchedules(
             {
                 await client.Admin.DeclareQueueLimitsAsync(name, options.Limits, Set, cancellationToken);
             }
-            catch (SchedException error) when (error.Reason == ErrorReasons.PermissionDenied)
+            catch (SchedException error) when (
+                error.Reason is ErrorReasons.PermissionDenied or ErrorReasons.QueueNotFound)
             {
                 if (options.HasLimits && _named.Add($"queue {name}"))
                 {

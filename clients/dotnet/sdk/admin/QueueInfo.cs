@@ -70,6 +70,9 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     /// <summary>The concurrency and rate limits; null for none.</summary>
     public QueueLimits? Limits => Proto.Limits is null ? null : Messages.ToLimits(Proto.Limits);
 
+    /// <summary>The part of <see cref="Limits"/> that an application has declared in code; null for none.</summary>
+    public QueueLimits? DeclaredLimits => Proto.DeclaredLimits is { } limits ? Messages.ToLimits(limits) : null;
+
     /// <summary>How long succeeded jobs are retained.</summary>
     public TimeSpan? SucceededRetention => Proto.Retention?.Succeeded?.ToTimeSpan();
 
@@ -81,12 +84,15 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     /// <summary>How long a job waits before it is promoted by one priority level; null for no aging.</summary>
     public TimeSpan? Aging => Proto.Aging?.ToTimeSpan();
 
-    /// <summary>The queue's complete policy, which you can modify and pass to PutQueueAsync.</summary>
+    /// <summary>
+    /// The queue's policy, which you can modify and pass to PutQueueAsync. It omits <see cref="DeclaredLimits"/>, so
+    /// that they stay the application's.
+    /// </summary>
     public QueuePolicy Policy => new()
     {
         Retry = Retry,
         RunTimeout = RunTimeout,
-        Limits = Limits,
+        Limits = OperatorLimits,
         SucceededRetention = SucceededRetention,
         FailedRetention = FailedRetention,
         Aging = Aging,
@@ -136,4 +142,14 @@ public sealed class QueueInfo(V1.Queue message, long revision)
 
     /// <summary>The cluster revision that was read. It increases with every change.</summary>
     public long Revision => revision;
+
+    private QueueLimits? OperatorLimits => (Limits, DeclaredLimits) is ({ } all, { } declared)
+        ? new QueueLimits
+        {
+            MaxConcurrency = declared.MaxConcurrency is null ? all.MaxConcurrency : null,
+            Rate = declared.Rate is null ? all.Rate : null,
+            MaxConcurrencyPerKey = declared.MaxConcurrencyPerKey is null ? all.MaxConcurrencyPerKey : null,
+            KeyRate = declared.KeyRate is null ? all.KeyRate : null,
+        }
+        : Limits;
 }

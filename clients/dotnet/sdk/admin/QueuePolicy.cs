@@ -12,8 +12,16 @@ public sealed record QueuePolicy
     /// <summary>The run timeout for jobs that set none, 1 s to 7 days. Default: no timeout.</summary>
     public TimeSpan? RunTimeout { get; init; }
 
-    /// <summary>The concurrency and rate limits. Default: no limit.</summary>
+    /// <summary>
+    /// The concurrency and rate limits. Each overrides the limit that an application declares. Default: the declared
+    /// limit, or no limit.
+    /// </summary>
     public QueueLimits? Limits { get; init; }
+
+    /// <summary>
+    /// Whether to remove the limits that an application has declared. Any application may then declare limits again.
+    /// </summary>
+    public bool ResetDeclaredLimits { get; init; }
 
     /// <summary>
     /// How long succeeded jobs are retained, in whole hours, 1 hour to 366 days. Their IDs stay reserved for that time.

@@ -57,7 +57,7 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
         await Eventually.HoldsAsync(
             async () => (await client.Schedules.ListAsync(cancellationToken: Stop).CountAsync(Stop)) == 2
                 && (await cluster.Connect(cluster.Nodes[0].Token).Admin.ListQueuesAsync(Stop))
-                    .Any(queue => queue.Name == "greetings" && queue.Policy.Limits == limits),
+                    .Any(queue => queue.Name == "greetings" && queue.DeclaredLimits == limits),
             "the schedules and the rules are there");
 
         var health = await shop.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Stop);
@@ -86,6 +86,13 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
 
         var second = await owner.SetAsync("k", job, version: 3, Stop);
         Assert.Equal(second.Id, Assert.Single((await operate.CancelByKeyAsync("k", Stop)).Jobs).Id);
+
+        // A rotated token has the same name, and therefore the same keys and versions.
+        await owner.SetAsync("k", job, version: 5, Stop);
+        var replacement = await operate.SetAsync("k", job, Stop);
+        using var rotated = cluster.Connect(await cluster.TokenAsync("key-owner", V1.Role.App));
+        Assert.Empty((await rotated.CancelByKeyAsync("k", version: 4, Stop)).Jobs);
+        Assert.Equal(replacement.Id, Assert.Single((await rotated.CancelByKeyAsync("k", version: 6, Stop)).Jobs).Id);
 
         static async Task RejectedAsync(string reason, Task call) =>
             Assert.Equal(reason, (await Assert.ThrowsAsync<SchedException>(() => call)).Reason);

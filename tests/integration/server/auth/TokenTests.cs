@@ -220,11 +220,28 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
         await ClaimAsync(shop, "1", "Rules");
         await PutAsync(shop, "Rules");
         var queues = await shop.Admin.ListQueuesAsync(Stop);
-        Assert.Equal(1, queues.Single(static queue => queue.Name == "scans").Policy.Limits!.MaxConcurrency);
+        Assert.Equal(1, queues.Single(static queue => queue.Name == "scans").DeclaredLimits!.MaxConcurrency);
 
         using var operating = cluster.Connect(await cluster.TokenAsync("operator", V1.Role.Operate));
         await PutAsync(operating, "");
         Assert.Equal(ErrorReasons.PermissionDenied, await ReasonAsync(() => PutAsync(shop, "Rules")));
+    }
+
+    [Fact]
+    public async Task An_application_declares_limits_only_for_queues_that_it_may_poll()
+    {
+        var grant = new V1.RoleBinding { Role = V1.Role.App, Namespace = AuthCluster.Shop, Queues = { "mine" } };
+        var token = await cluster.Admin.CreateTokenAsync(
+            new V1.CreateTokenRequest { Name = "one-queue", Grants = { grant } });
+        using var shop = cluster.Connect(token.Secret);
+        var limits = new QueueLimits { MaxConcurrency = 1 };
+        await ClaimAsync(shop, "1", "OneQueue");
+
+        await shop.Admin.DeclareQueueLimitsAsync("mine", limits, "OneQueue", Stop);
+
+        Assert.Equal(
+            ErrorReasons.PermissionDenied,
+            await ReasonAsync(() => shop.Admin.DeclareQueueLimitsAsync("pay", limits, "OneQueue", Stop)));
     }
 
     private static async Task<V1.ClaimScheduleSetResponse> ClaimAsync(

@@ -91,6 +91,13 @@ public sealed partial class LimitTests
         [nameof(Limits.VersionBytes)] = n => InGroup(cluster => ResultCode.PayloadQuota == cluster.Apply(
             new PutNamespace("default", null) { Limits = new NamespaceLimits(PayloadBytes: n - 1) },
             new CancelByKey("default", "k"u8.ToArray()) { Version = 1 }).Code),
+        [nameof(Limits.VersionsPerJob)] = n => InGroup(cluster =>
+        {
+            cluster.Apply(new PutNamespace("default", null) { Limits = new NamespaceLimits(Jobs: 1) });
+            return Enumerable.Range(0, (int)n).All(i => ResultCode.Done == cluster.Apply(
+                new CancelByKey("default", System.Text.Encoding.UTF8.GetBytes($"k{i}")) { Version = 1 }).Code);
+        }),
+        [nameof(Limits.VersionsPerNamespaceDefault)] = n => n <= NamespaceLimits.Default.Versions,
         [nameof(Limits.ChangesPerSchedule)] = n => InGroup(cluster =>
         {
             for (var i = 1; i <= n; i++)

@@ -19,7 +19,7 @@ public sealed class ApiErrorTests
     public static TheoryData<ResultCode> Rejections =>
         [.. Enum.GetValues<ResultCode>().Except(
             [ResultCode.None, ResultCode.Done, ResultCode.Duplicate, ResultCode.ReturnedExisting,
-                ResultCode.FollowUpGone])];
+                ResultCode.FollowUpGone, ResultCode.Superseded])];
 
     [Theory]
     [MemberData(nameof(Rejections))]
@@ -60,6 +60,7 @@ public sealed class ApiErrorTests
     [InlineData(ResultCode.JobQuota, "jobs", "7 jobs")]
     [InlineData(ResultCode.PayloadQuota, "bytes", "8 bytes")]
     [InlineData(ResultCode.SubmitQuota, "submits", "9")]
+    [InlineData(ResultCode.VersionQuota, "jobs", "700 versions")]
     public void A_quota_error_includes_the_limit_and_the_command_that_raises_it(
         ResultCode code, string limit, string text)
     {

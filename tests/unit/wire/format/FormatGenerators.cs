@@ -243,13 +243,14 @@ public static class FormatGenerators
                 Limits = new NamespaceLimits(queues, schedules, jobs, bytes, submits),
             },
         from space in Text from name in Text from policy in Policy from limits in Limit.Two()
-        from hours in Int.Two() from agingMs in Long from application in Long
+        from hours in Int.Two() from agingMs in Long from application in Long from resets in Bool
             select (Command)new PutQueue(space, name, policy)
             {
                 Limits = new QueueLimits(limits.Item1, limits.Item2),
                 History = new RetentionPolicy(hours.Item1, hours.Item2),
                 AgingMs = agingMs,
                 Application = application,
+                ResetsDeclared = resets,
             },
         SubmitJobs,
         from space in Text from queue in Text from jobs in Block select (Command)new SubmitBlock(space, queue, jobs),

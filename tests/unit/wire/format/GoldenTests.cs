@@ -45,7 +45,7 @@ public sealed class GoldenTests
             nameof(PutQueue),
             """
             04 0473686f70 046d61696c 05 e807 80dddb01 00 a0f736 00 00 64 00 00 00 02 0a e807 03 01 18 c0cf24
-            0900000000000000
+            0900000000000000 00
             """
         },
         {

@@ -20,6 +20,7 @@ internal static partial class Messages
             Failed = ToDuration(rules.FailedRetention),
         },
         Aging = ToDuration(rules.Aging),
+        ResetDeclaredLimits = rules.ResetDeclaredLimits,
     };
 
     public static V1.QueueLimits ToLimits(QueueLimits limits)

@@ -94,6 +94,7 @@ internal sealed class CommandGenerator
             History = new RetentionPolicy(_random.Next(3), _random.Next(3)),
             AgingMs = _random.Next(2) * _random.Next(60_000),
             Application = Math.Max(0, _random.Next(6) - 3),
+            ResetsDeclared = clockMs % 4 == 0,
         },
         < 985 => new PauseQueue(Namespace(), Queue(), _random.Next(3) == 0)
         {

@@ -20,6 +20,7 @@ internal sealed class KeyCommands(Random random)
         },
         CancelJobs cancel when random.Next(4) > 0 =>
             new CancelByKey(cancel.Namespace, Key()) { Version = Version(), Owner = Owner() },
+        RescheduleJobs change => change with { IsByOwner = clockMs % 2 == 0 },
         PutSchedules put => put with
         {
             Schedules = [.. put.Schedules.Select(spec => spec with { Version = Version(), VersionOwner = Owner() })],

@@ -53,8 +53,7 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
     {
         foreach (var queue in engine.State.Queues.Where(queue => queue.Limits != default).ToList())
         {
-            var put = new PutQueue(queue.Namespace, queue.Name, queue.Defaults);
-            Step(ClockMs, put, put with { Application = queue.Declared.Values.FirstOrDefault() });
+            Step(ClockMs, new PutQueue(queue.Namespace, queue.Name, queue.Defaults) { ResetsDeclared = true });
         }
     }
 

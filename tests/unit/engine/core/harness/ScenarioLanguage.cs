@@ -30,7 +30,7 @@ internal static class ScenarioLanguage
             "delete-queue" => new DeleteQueue(Namespace, names[0]),
             "delete-namespace" => DeleteNamespace(names[0], settings),
             "requeue" => new RequeueJobs(Namespace, Jobs(names[0]), names.Contains("accept")),
-            "due" => new RescheduleJobs(Namespace, Jobs(names[0]), settings.Number("at", 0), DueIsDelay: false, false),
+            "due" => Reschedule(names[0], settings),
             "move" => new MoveJobs(Namespace, Jobs(names[0]), names[1]),
             "delete" => new DeleteJobs(Namespace, Jobs(names[0])),
             "bulk" => Bulk(names, settings),
@@ -101,6 +101,13 @@ internal static class ScenarioLanguage
             History = new RetentionPolicy((int)settings.Number("keep", 0), (int)settings.Number("keep-failed", 0)),
             AgingMs = settings.Number("aging", 0),
             Application = settings.Number("application", 0),
+            ResetsDeclared = settings.Text("reset") == "yes",
+        };
+
+    private static RescheduleJobs Reschedule(string ids, Settings settings) =>
+        new(Namespace, Jobs(ids), settings.Number("at", 0), DueIsDelay: false, AllowDuplicateRun: false)
+        {
+            IsByOwner = settings.Number("owner", 0) != 0,
         };
 
     private static ClaimScheduleSet Claim(string[] names, Settings settings, bool isGoodbye) =>
