@@ -36,6 +36,11 @@ public sealed class SchedTest : IAsyncDisposable
     private readonly Func<ValueTask> _stop;
     private readonly HashSet<(string Id, long FencingToken)> _reportedFailures = [];
 
+    // Lets one relay pass run at a time: the test starts passes, and so does a caller that waits for an outbox job.
+    private readonly SemaphoreSlim _relaying = new(1);
+    private int _relayedCount;
+    private long _reportedRejections;
+
     private SchedTest(IServiceProvider services, Func<HttpClient> createClient, Func<ValueTask> stop) =>
         (Services, _createClient, _stop) = (services, createClient, stop);
 
@@ -57,7 +62,8 @@ public sealed class SchedTest : IAsyncDisposable
 
     /// <summary>
     /// Strict mode: <see cref="RunDueAsync"/> and <see cref="AdvanceAsync"/> throw as soon as a job is dead, unknown or
-    /// expired. Each such job is reported once. A failed attempt that will be retried does not count. Default: false.
+    /// expired, or the cluster has rejected an outbox operation. Each is reported once. A failed attempt that will be
+    /// retried does not count. Default: false.
     /// </summary>
     public bool FailOnDeadJobs { get; set; }
 
@@ -185,7 +191,11 @@ public sealed class SchedTest : IAsyncDisposable
 
     /// <summary>Stops the application and the node.</summary>
     /// <returns>A task that completes when both have stopped.</returns>
-    public ValueTask DisposeAsync() => _stop();
+    public async ValueTask DisposeAsync()
+    {
+        await _stop();
+        _relaying.Dispose();
+    }
 
     private static async Task<SchedTest> BeginAsync(
         Func<Task<IServiceProvider>> start, Func<HttpClient> createClient, Func<ValueTask> stop)
@@ -200,6 +210,11 @@ public sealed class SchedTest : IAsyncDisposable
             }
 
             var test = new SchedTest(services, createClient, stop);
+            foreach (var database in services.GetRequiredService<Outbox>().Databases)
+            {
+                database.RelayOnDemand = test.RelayOutboxAsync;
+            }
+
             await test.WhenReadyAsync();
             return test;
         }
@@ -242,13 +257,21 @@ public sealed class SchedTest : IAsyncDisposable
         try
         {
             DateTimeOffset? next;
+            int relayedBefore;
             do
             {
+                relayedBefore = Volatile.Read(ref _relayedCount);
                 next = await Node.WhenIdleAsync(clockMoves);
+                await RelayOutboxAsync();
             }
-            while (await RelayOutboxAsync());
+            while (Volatile.Read(ref _relayedCount) != relayedBefore);
 
-            await (FailOnDeadJobs ? AssertNoDeadJobsAsync() : Task.CompletedTask);
+            if (FailOnDeadJobs)
+            {
+                await AssertNoDeadJobsAsync();
+                await AssertNoRejectionsAsync();
+            }
+
             return next;
         }
         catch (TimeoutException e)
@@ -260,8 +283,20 @@ public sealed class SchedTest : IAsyncDisposable
         }
     }
 
-    private async Task<bool> RelayOutboxAsync() =>
-        await Services.GetRequiredService<OutboxRelays>().RelayAsync(CancellationToken.None) > 0;
+    private async Task<bool> RelayOutboxAsync()
+    {
+        await _relaying.WaitAsync();
+        try
+        {
+            var count = await Services.GetRequiredService<OutboxRelays>().RelayAsync(CancellationToken.None);
+            Interlocked.Add(ref _relayedCount, count);
+            return count > 0;
+        }
+        finally
+        {
+            _relaying.Release();
+        }
+    }
 
     private async Task<EnqueuedJob<T>[]> AssertCountAsync<T>(int expected, Func<T, bool>? match)
     {
@@ -281,6 +316,16 @@ public sealed class SchedTest : IAsyncDisposable
         if (failed.Count > 0)
         {
             throw new SchedAssertionException("These jobs have failed and will not be retried:", failed);
+        }
+    }
+
+    private async Task AssertNoRejectionsAsync()
+    {
+        var (count, why) = await Services.GetRequiredService<Outbox>().CountRejectedAsync(CancellationToken.None);
+        (var reported, _reportedRejections) = (_reportedRejections, count);
+        if (count > reported)
+        {
+            throw new SchedAssertionException($"The cluster rejected outbox operations ({count} in total): {why}", []);
         }
     }
 

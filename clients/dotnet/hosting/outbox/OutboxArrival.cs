@@ -46,6 +46,7 @@ internal sealed class OutboxArrival(SchedClient client, OutboxOperation operatio
             return false;
         }
 
+        await (receipt.Database.RelayOnDemand?.Invoke() ?? Task.CompletedTask);
         var (isWaiting, rejection, keyVersion) = await receipt.Database.UseAsync(
             table => table.InspectAsync(operation, receipt.Position, cancellationToken), cancellationToken);
         if (isWaiting)

@@ -20,6 +20,9 @@ internal sealed class OutboxDatabase(
     /// <summary>Why the relay's last pass failed to submit all jobs; null if it succeeded.</summary>
     public string? RelayError { get; set; }
 
+    /// <summary>Runs the relay when a caller waits for a job. Set by tests, which have no relay loop.</summary>
+    public Func<Task>? RelayOnDemand { get; set; }
+
     /// <summary>Whether this location matches the outbox table that the relay last found on the same server.</summary>
     public bool Knows(OutboxLocation place) => _places.GetValueOrDefault(place.Server) == place;
 
