@@ -44,6 +44,8 @@
       href: dotnet-sdk.md
     - name: Transactional outbox
       href: outbox.md
+    - name: Recipes
+      href: recipes.md
     - name: Testing jobs
       href: testing-jobs.md
     - name: Windows, macOS and Aspire

@@ -102,6 +102,7 @@ public sealed class LayeringTests
         ["Npgsql.EntityFrameworkCore.PostgreSQL"] = [],
         ["OpenTelemetry"] = ["server"],
         ["OpenTelemetry.Exporter.OpenTelemetryProtocol"] = ["server"],
+        ["OpenTelemetry.Extensions.Hosting"] = [],
         ["Quartz"] = [],
         ["SourceGear.sqlite3"] = [],
         ["Spectre.Console"] = ["cli", "jepsen-style"],

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Sched.Hosting;
 using Sched.Tests.Architecture;
 using Sched.Tests.Nodes;
@@ -6,9 +7,10 @@ using Xunit;
 namespace Sched.Tests.Docs;
 
 /// <summary>The code in the documentation matches the compiled samples.</summary>
-public sealed class DocSampleTests
+public sealed partial class DocSampleTests
 {
     private const string MigrationGuide = "docs/develop/migrate-from-hangfire.md";
+    private const string Recipes = "docs/develop/recipes.md";
 
     [Theory]
     [InlineData("README.md", "docs/samples/shop/Program.cs")]
@@ -48,6 +50,21 @@ public sealed class DocSampleTests
             $"](../{path["docs/".Length..]})", Text(MigrationGuide), StringComparison.Ordinal));
 
     [Fact]
+    public void Every_recipe_is_an_excerpt_of_the_saas_sample()
+    {
+        var sample = string.Join('\n', SaasLines());
+
+        Assert.NotEmpty(CodeOf(Recipes));
+        Assert.All(CodeOf(Recipes), block => Assert.Contains(
+            string.Join('\n', block.Split('\n', StringSplitOptions.TrimEntries)), sample, StringComparison.Ordinal));
+    }
+
+    // The sample measures how much code the API leaves to an application. If it grows, improve the API.
+    [Fact]
+    public void The_saas_sample_has_at_most_200_lines_of_code() =>
+        Assert.InRange(SaasLines().Count(static line => !BlankCommentOrUsing().IsMatch(line)), 1, 200);
+
+    [Fact]
     public void The_outbox_tables_match_the_docs() => Assert.All(
         [OutboxSql.PostgreSql, OutboxSql.SqlServer, OutboxSql.MySql, OutboxSql.Sqlite],
         static sql => Assert.Contains(
@@ -59,4 +76,13 @@ public sealed class DocSampleTests
         from block in new MarkdownPage(page).Blocks
         where block.Language is not ("sh" or "")
         select block.Code;
+
+    private static IEnumerable<string> SaasLines() =>
+        from path in Repository.Files(".cs")
+        where path.StartsWith("docs/samples/saas/", StringComparison.Ordinal)
+        from line in Text(path).Split('\n', StringSplitOptions.TrimEntries)
+        select line;
+
+    [GeneratedRegex(@"^(//.*|using [\w.]+;)?$")]
+    private static partial Regex BlankCommentOrUsing();
 }
