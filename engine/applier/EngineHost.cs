@@ -249,7 +249,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
                 Rewinds = entry.Rewinds,
                 Callers = entry.Callers,
             };
-            effects.Changes = _reportsChanges ? [] : null;
+            effects.TrackChanges(_reportsChanges);
             _isWhole = false;
             Apply(header, entry, results, effects);
             _isWhole = true;

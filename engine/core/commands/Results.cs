@@ -66,7 +66,10 @@ public sealed class Effects
     /// If not null, receives the runs and batches that changed, possibly several times each. Leases of plain runs are
     /// only in <see cref="Granted"/>, and becoming due is not reported. The engine never reads this list.
     /// </summary>
-    public List<StateChange>? Changes { get; set; }
+    public List<StateChange>? Changes { get; private set; }
+
+    /// <summary>Starts an empty list of <see cref="Changes"/>, or turns it off.</summary>
+    public void TrackChanges(bool isOn) => Changes = isOn ? [] : null;
 
     public void Clear()
     {

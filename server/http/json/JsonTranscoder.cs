@@ -88,7 +88,9 @@ internal sealed class JsonTranscoder(
         }
         catch (RpcException error) when (!context.Response.HasStarted)
         {
+#pragma warning disable CA1508 // The route is null only if matching it has failed.
             await HttpResponseWriter.RejectAsync(context, error, route?.Body ?? "");
+#pragma warning restore CA1508
         }
     }
 

@@ -182,7 +182,8 @@ public sealed class WaitTests
         await Work(script, static _ => JobResult.Success());
         var (waiting, asked) = (script.Client.WaitForPendingAsync("a", isExpected: null), 0);
         var missing = await Assert.ThrowsAsync<SchedException>(
-            () => script.Client.WaitForPendingAsync("b", _ => Task.FromResult(++asked < 3)));
+            () => script.Client.WaitForPendingAsync(
+                "b", _ => Task.FromResult(++asked < 3), TestContext.Current.CancellationToken));
         Assert.Equal((ErrorReasons.JobNotFound, 3), (missing.Reason, asked));
 
         await script.Client.SubmitAsync(Job);

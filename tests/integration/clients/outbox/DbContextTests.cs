@@ -30,7 +30,11 @@ public sealed class DbContextTests(PostgreSqlServer server) : IClassFixture<Post
         await RunAsync("""CREATE TABLE "Orders" ("Id" INT PRIMARY KEY)""");
     }
 
-    public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+    public ValueTask DisposeAsync()
+    {
+        _log.Dispose();
+        return ValueTask.CompletedTask;
+    }
 
     [Theory]
     [MemberData(nameof(Pairs))]
