@@ -16,7 +16,7 @@ internal static class JobEntryPoints
     private const int BlockJobs = 64;
 
     /// <summary>Options that the cluster sets itself on a follow-up job.</summary>
-    public static string[] NotOfFollowUp { get; } = ["id", "batch"];
+    public static string[] NotOfFollowUp { get; } = ["id", "batch", "unique.version"];
 
     public static JobPlace[] All { get; } =
     [
