@@ -17,7 +17,9 @@ public sealed class RequestTests
     public void A_copy_is_equal_and_changing_it_leaves_the_original_unchanged()
     {
         var job = JobRequest.Of((V1.JobSpec)FilledMessage.Of(V1.JobSpec.Descriptor, 1)) with { Due = Epoch };
-        var schedule = ScheduleRequest.Of((V1.ScheduleSpec)FilledMessage.Of(V1.ScheduleSpec.Descriptor, 1), "etag");
+        var schedule = ScheduleRequest.Of((V1.ScheduleSpec)FilledMessage.Of(V1.ScheduleSpec.Descriptor, 1), "etag")
+            with
+        { Version = 7 };
         var other = new ScheduleRequest { Name = "n", Times = new(), Job = new() { Type = "t" } };
 
         CheckCopies(job, other.Job, static job => job with { });
