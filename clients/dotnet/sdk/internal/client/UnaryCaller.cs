@@ -55,7 +55,7 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         var begun = _time.GetTimestamp();
         var isRejected = options.ConnectTimeout is not null;
         SchedException? failure = null;
-        while (true)
+        for (var attempts = 1; ; attempts++)
         {
             var endpoint = connections.Current;
             try
@@ -84,7 +84,9 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
                 isRejected &= Errors.IsConnectionRefused(error) || Errors.IsNameMismatch(error);
             }
 
-            if (isRejected && _time.GetElapsedTime(begun) >= options.ConnectTimeout)
+            // On a busy machine, one refused connection can take the whole connect timeout.
+            if (isRejected && attempts >= options.Endpoints.Count
+                && _time.GetElapsedTime(begun) >= options.ConnectTimeout)
             {
                 throw failure;
             }
