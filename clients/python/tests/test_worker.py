@@ -77,7 +77,7 @@ async def test_a_worker_fills_its_slots_and_no_more(sched: AsyncSched, name: str
 
 async def test_exceptions_retry_fail_or_snooze(sched: AsyncSched, name: str) -> None:
     runs: list[JobContext] = []
-    errors = [Snooze(timedelta(seconds=1)), KeyError("k"), Snooze("never"), Fail("for good")]
+    errors = [Snooze(timedelta(seconds=1)), KeyError("k"), Snooze("never"), Fail("invalid")]
 
     @sched.job(queue=name, retry={"delays": ["1ms"]})
     def flaky() -> None:
@@ -87,7 +87,7 @@ async def test_exceptions_retry_fail_or_snooze(sched: AsyncSched, name: str) -> 
     async with sched.worker():
         job = await (await flaky.submit()).wait()
 
-    assert (job.state, job.error, [run.attempt for run in runs]) == (JobState.DEAD, "for good", [1, 1, 2, 3])
+    assert (job.state, job.error, [run.attempt for run in runs]) == (JobState.DEAD, "invalid", [1, 1, 2, 3])
     assert [run.fencing_token for run in runs] == sorted({run.fencing_token for run in runs})
     assert {run.execution_id for run in runs} == {job.raw["execution_id"]}
     trace = job.raw["history"][1]["error"]
@@ -101,13 +101,13 @@ async def test_fail_keeps_its_meaning_in_a_task_group(sched: AsyncSched, name: s
     @sched.job(queue=name, retry={"max_attempts": 3, "delays": ["1ms"]})
     async def fan_out() -> None:
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(step(Fail("for good")))
+            tasks.create_task(step(Fail("invalid")))
             tasks.create_task(step(KeyError() if current_job().attempt == 1 else Fail("also")))
 
     async with sched.worker():
         job = await (await fan_out.submit()).wait()
 
-    assert (job.state, job.attempts, job.error) == (JobState.DEAD, 2, "for good")
+    assert (job.state, job.attempts, job.error) == (JobState.DEAD, 2, "invalid")
 
 
 async def test_a_base_exception_ends_only_its_job(sched: AsyncSched, name: str) -> None:

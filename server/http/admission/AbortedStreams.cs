@@ -45,7 +45,7 @@ internal sealed class AbortedStreams(TimeProvider time)
         }
     }
 
-    // An application may cancel thousands of waits at once. The limit on waiters also limits how fast a client can
+    // An application may cancel thousands of waits together. The limit on waiters also limits how fast a client can
     // cancel old waits, but not new waits.
     private bool IsExempt(HttpContext context, long startedAt) =>
         WaitScope.Of(context) is not null && time.GetElapsedTime(startedAt) >= ExemptWaitMin;
