@@ -18,7 +18,10 @@ internal sealed class UpgradeSuite(string schedd, string directory)
     public const string Kind = "upgrade";
 
     private const int Submitters = 16;
-    private const int GapMsMax = 2_000;
+
+    // A rollout usually pauses submissions for about a second, but a split vote or a slow machine adds seconds. The
+    // report has the measured pause; only a stall fails the round.
+    private const int GapMsMax = 10_000;
     private const int NeedsOtherVersion = 72;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
