@@ -69,8 +69,10 @@ public sealed class GettingStartedTests(ITestOutputHelper output)
     public async Task The_readme_quick_start_runs_a_job_and_creates_a_schedule()
     {
         Assert.SkipUnless(NetworkHosts.ArePossible, "It takes root to give the page ports of its own.");
+
+        // The second block installs the .NET tools, which PlatformPackageTests covers.
         if (DocScript.Of("README.md")
-            .Scripts("Quick start") is not [var start, var job, var schedule, var http])
+            .Scripts("Quick start") is not [var start, _, var job, var schedule, var http])
         {
             throw new InvalidDataException("The quick start has other steps now.");
         }
