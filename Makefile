@@ -18,7 +18,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
 # only, so that nodes and tests do not inherit them. The numbers are hexadecimal.
 DOTNET := DOTNET_TieredPGO=0 DOTNET_TC_CallCountThreshold=300 DOTNET_gcServer=0 DOTNET_gcConcurrent=0 \
-  DOTNET_GCgen0size=0x10000000 dotnet
+  DOTNET_GCgen0size=0x10000000 DOTNET_EnableWriteXorExecute=0 dotnet
 
 # Analyzers are 60 % of a build, so only 'make check' runs them.
 FAST := --configuration Release --property:RunAnalyzers=false --verbosity quiet

@@ -15,6 +15,7 @@ namespace Sched.Tests.Integration.Programs;
 /// messages in Shipping.cs with this JIT-compiled test process.
 /// </summary>
 [Collection(nameof(ExternalProjectDir))]
+[Trait("Category", "Packages")]
 public sealed class NativeShopTests(ExternalProjectDir outside, OneNode node) : IClassFixture<OneNode>
 {
     private const string Native = "<PublishAot>true</PublishAot>";

@@ -6,6 +6,8 @@ using Xunit;
 namespace Sched.Tests.Integration.Server;
 
 /// <summary>Concurrent readers share read barriers, which the log completes on a separate thread.</summary>
+/// <remarks>The log's thread spins, so it needs a core of its own to interleave with the readers.</remarks>
+[Collection(nameof(SerialCollection))]
 public sealed class SharedBarrierTests
 {
     private const int Readers = 16;
