@@ -30,8 +30,8 @@ class Application:
         self._operator = AsyncSched(url)
 
     @asynccontextmanager
-    async def build(self, **crons: str) -> AsyncIterator[None]:
-        """Runs a build with these schedules, from the end of its first pass."""
+    async def build(self, passes: int = 1, /, **crons: str) -> AsyncIterator[None]:
+        """Runs a build with these schedules, from the end of this many passes."""
         async with Proxy(self._url) as proxy:
             sched = AsyncSched(proxy.url, name=self.name)
             for name, cron in crons.items():
@@ -41,7 +41,7 @@ class Application:
                 return sum(each.path.endswith(":claim") and "state" not in each.body for each in proxy.requests)
 
             async with sched.worker():
-                await eventually(claims, lambda count: count > 1)
+                await eventually(claims, lambda count: count > passes)
                 yield
 
     async def deploy(self, **crons: str) -> dict[str, tuple[str, str]]:
@@ -88,6 +88,17 @@ async def test_the_newest_build_wins_and_a_rollback_restores_the_old_schedules(a
             assert await app.deploy(a=YEARLY, b=YEARLY) == new
 
         await eventually(app.read, lambda now: now == old | {"c": (YEARLY, "PAUSED")})
+
+
+async def test_a_rollback_between_two_claims_restores_the_old_schedules(app: Application, sched: AsyncSched) -> None:
+    async with app.build(schedules.QUIET_PASSES + 2, a=YEARLY):
+        # What a newer build leaves behind, without this build ever losing a claim.
+        change = {"name": f"{app.name}-a", "cron": MONTHLY, "update_mask": "times.cron"}
+        await sched.call("POST", "/v1/schedules", {"schedules": [change]})
+        assert await app.read() == {"a": (MONTHLY, "ACTIVE")}
+        goodbye = {"build": "newer", "stopping": True, "state": ["1"]}
+        await sched.call("POST", f"/v1/schedule-sets/{app.name}:claim", goodbye)
+        await eventually(app.read, lambda now: now == {"a": (YEARLY, "ACTIVE")})
 
 
 async def test_an_operators_pause_and_deletion_last(app: Application) -> None:

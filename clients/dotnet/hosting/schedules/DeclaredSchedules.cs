@@ -75,15 +75,16 @@ internal sealed partial class DeclaredSchedules(
                     Log.NewerBuild(logger, Set);
                 }
 
+                var applied = new AppliedSchedules(claim.State, _build);
                 decided = claim.IsOwner;
+                quiet = decided && applied.AreOfThisBuild ? quiet : 0;
                 if (!decided)
                 {
-                    quiet = 0;
                     _limited.TrySetResult();
                 }
                 else if (quiet < QuietLooks)
                 {
-                    quiet = await PutAsync(new AppliedSchedules(claim.State), cancellationToken) ? 0 : quiet + 1;
+                    quiet = await PutAsync(applied, cancellationToken) ? 0 : quiet + 1;
                 }
 
                 await Task.Delay(quiet < QuietLooks - 1 ? PauseAfterChange : ClaimInterval, time, cancellationToken);

@@ -117,6 +117,20 @@ public sealed class DeclaredSchedulesTests
     }
 
     [Fact]
+    public void A_rollback_between_two_claims_restores_the_schedules()
+    {
+        using var old = Start(Reports);
+        using (Start(Bills))
+        {
+            Assert.Equal([("nightly-report", State.Paused), ("send-bills", State.Active)], States);
+        }
+
+        old.Pass(TimeSpan.FromSeconds(90));
+        old.Pass(TimeSpan.FromSeconds(90));
+        Assert.Equal([("nightly-report", State.Active), ("send-bills", State.Paused)], States);
+    }
+
+    [Fact]
     public void A_late_put_by_an_older_build_is_overwritten()
     {
         using (Start(Reports))
@@ -203,7 +217,7 @@ public sealed class DeclaredSchedulesTests
         using var second = Start(Reports);
 
         Assert.Empty(States);
-        Assert.Single(_store.Remembered);
+        Assert.Equal(2, _store.Remembered.Length); // The schedule and the build.
     }
 
     [Fact]

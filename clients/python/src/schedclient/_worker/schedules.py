@@ -69,6 +69,8 @@ class ScheduleSet:
         self._set = core.name or ""
         self._declared = {name: _spec_of(core, name, *declaration) for name, declaration in core.schedules.items()}
         self._build = _digest([os.environ.get("SCHED_WORKER_VERSION", ""), self._declared])[:8].hex()
+        # Stored with the applied definitions. It reveals a build that was deployed and rolled back between two claims.
+        self._build_mark = _mark_of({"name": "", "build": self._build})
         self._process = secrets.randbits(63)
 
     async def keep(self, stopping: asyncio.Event) -> None:
@@ -88,12 +90,14 @@ class ScheduleSet:
             try:
                 claim = await self._claim()
                 is_owner = claim.get("is_owner", False)
-                if not is_owner:
+                marks = [int(mark) for mark in claim.get("state", ())]
+                if not is_owner or self._build_mark not in marks:
                     quiet = 0
+                if not is_owner:
                     if was_owner:
                         log.info("A newer build of '%s' is running. Its schedules apply until it stops.", self._set)
                 elif quiet < QUIET_PASSES:
-                    quiet = 0 if await self._apply([int(mark) for mark in claim.get("state", ())]) else quiet + 1
+                    quiet = 0 if await self._apply(marks) else quiet + 1
                 was_owner = is_owner
                 delay = RETRY_SECONDS if quiet < QUIET_PASSES - 1 else RENEW_SECONDS
             except SchedError as error:
@@ -131,7 +135,7 @@ class ScheduleSet:
                 else:
                     log.error("The schedule '%s' was rejected and does not run as declared: %s", name, error)
 
-        if added := [mark for mark in applied if mark not in marks]:
+        if added := [mark for mark in [*applied, self._build_mark] if mark not in marks]:
             kept = [mark for mark in marks if mark >> 32 not in _name_hashes(added)]
             await self._claim(state=[str(mark) for mark in (kept + added)[-MAX_MARKS:]])
         return changed
