@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Grpc.Core;
 using Microsoft.Extensions.Time.Testing;
 using Sched.Sdk;
@@ -31,6 +32,21 @@ public sealed class RetryTests
         var second = _cluster.NextCall();
         Assert.Equal("http://two:2", second.Endpoint);
         second.Answer.SetResult(new Cluster { Name = "c" });
+        Assert.Equal("c", _pump.Run(get).Name);
+    }
+
+    [Fact]
+    public void Every_node_is_tried_even_if_a_refused_connection_takes_the_whole_connect_timeout()
+    {
+        using var client = NewClient(connectTimeout: TimeSpan.FromSeconds(1));
+        var get = client.Admin.GetClusterAsync(Cancelled);
+        var first = _cluster.NextCall();
+        _time.Advance(TimeSpan.FromSeconds(2));
+        first.Answer.SetException(new RpcException(
+            new Status(StatusCode.Unavailable, "", new SocketException((int)SocketError.ConnectionRefused))));
+
+        AdvanceUntil(() => _cluster.HasCall);
+        _cluster.NextCall().Answer.SetResult(new Cluster { Name = "c" });
         Assert.Equal("c", _pump.Run(get).Name);
     }
 
@@ -190,8 +206,9 @@ public sealed class RetryTests
 
     private void AdvanceUntil(Func<bool> holds) => _time.AdvanceUntil(_pump, holds);
 
-    private SchedClient NewClient(TimeSpan? timeout = null) => new(new SchedClientOptions
+    private SchedClient NewClient(TimeSpan? timeout = null, TimeSpan? connectTimeout = null) => new(new()
     {
+        ConnectTimeout = connectTimeout,
         Timeout = timeout ?? TimeSpan.FromSeconds(30),
         Endpoints = ["http://one:1", "http://two:2"],
         Connect = _cluster.Connect,
