@@ -28,42 +28,8 @@ export function encodePayload(payload: unknown, contentType: unknown): Record<st
   return { payload: isText ? payload : JSON.stringify(payload, rejectChangedPayload), content_type: type };
 }
 
-/**
- * Parses a poll response. The API embeds text and bytes that happen to be a JSON object or array. Such a payload is
- * taken from the response's text, because parsing changes its spacing and rounds its large numbers.
- */
-export function parsePollResponse(json: string): unknown {
-  const response: { jobs: WireLease[] } = JSON.parse(json);
-  let sources: string[] | undefined;
-  for (const [index, job] of response.jobs.entries()) {
-    if (typeof job.payload !== "object" || !job.content_type || isJson(job.content_type)) continue;
-    sources ??= embeddedPayloads(json);
-    job.payload = sources[index];
-  }
-
-  return response;
-}
-
-// Returns the text of each job's embedded payload, by the job's index. The jobs are objects at depth 3.
-function embeddedPayloads(json: string): string[] {
-  const sources: string[] = [];
-  let [depth, jobIndex, start, previous] = [0, -1, -1, ""];
-  for (const { 0: token, index = 0 } of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\]]/g)) {
-    if (token === "{" || token === "[") {
-      if (++depth === 3) jobIndex++;
-      if (depth === 4) start = previous === '"payload"' ? index : -1;
-    } else if ((token === "}" || token === "]") && depth-- === 4 && start >= 0) {
-      sources[jobIndex] = json.slice(start, index + 1);
-    }
-
-    previous = token;
-  }
-
-  return sources;
-}
-
 export function decodePayload({ payload, payload_base64: base64, content_type: type = "" }: WireLease): unknown {
-  // The API returns text with control characters as base64, and bytes that happen to be text or JSON as such.
+  // The API returns text with control characters as base64, and bytes that happen to be text as a string.
   if (base64 !== undefined) {
     const bytes = Buffer.from(base64, "base64");
     return isJson(type) ? JSON.parse(bytes.toString()) : type.startsWith("text/") ? bytes.toString() : bytes;
@@ -97,9 +63,9 @@ export function decodeResult(job: WireResult): unknown {
   return parseOr(result, bytes ?? result);
 }
 
-export function parseOr(json: string, fallback: unknown, parse: (json: string) => unknown = JSON.parse): unknown {
+export function parseOr(json: string, fallback: unknown): unknown {
   try {
-    return parse(json);
+    return JSON.parse(json);
   } catch {
     return fallback;
   }

@@ -35,8 +35,6 @@ export interface RequestOptions {
   waitMs?: number;
   /** False for a request that must not be repeated if it may have taken effect. */
   idempotent?: boolean;
-  /** Parses a successful response. Default: `JSON.parse`. */
-  parse?: (json: string) => unknown;
   signal?: AbortSignal | undefined;
 }
 
@@ -75,7 +73,7 @@ export class Transport {
           { method, headers, timeout: RESPONSE_MS + waitMs, signal },
           body,
         );
-        return (await read(endpoint, response, options.parse)) as T;
+        return (await read(endpoint, response)) as T;
       } catch (cause) {
         const error = this.#transientError(endpoint, cause, signal);
         if (performance.now() >= deadline || (!idempotent && mayHaveApplied(error))) throw error;
@@ -145,11 +143,9 @@ export async function backOff(failures: number, signal?: AbortSignal): Promise<v
   await sleep(delayMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
 
-async function read(endpoint: Endpoint, response: IncomingMessage, parse?: RequestOptions["parse"]): Promise<unknown> {
+async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unknown> {
   const status = response.statusCode ?? 0;
-  const json = parseOr(await text(response), undefined, status === 200 ? parse : undefined) as
-    | Partial<WireError>
-    | undefined;
+  const json = parseOr(await text(response), undefined) as Partial<WireError> | undefined;
   if (status === 200 && json) return json;
   if (typeof json?.code === "number" && json.message) throw new SchedError(json as WireError);
   throw new SchedError({

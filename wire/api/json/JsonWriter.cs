@@ -53,7 +53,7 @@ public static class JsonWriter
                 && (HasValue(field.Field, owner) || (withEmptyLists && field is { Field.IsRepeated: true, Within: [] }))
                 && written.Add(field.Name))
             {
-                WriteField(json, field.Field, field.Field.Accessor.GetValue(owner), isLine);
+                WriteField(json, field.Field, owner, isLine);
             }
         }
 
@@ -73,11 +73,13 @@ public static class JsonWriter
                 var other => Convert.ToInt64(other, CultureInfo.InvariantCulture) != 0,
             };
 
-    private static void WriteField(Utf8JsonWriter json, FieldDescriptor field, object value, bool isLine)
+    private static void WriteField(Utf8JsonWriter json, FieldDescriptor field, IMessage owner, bool isLine)
     {
+        var value = field.Accessor.GetValue(owner);
         if (value is ByteString bytes)
         {
-            var isText = JsonShape.IsText(field) || (isLine && bytes.Span.ContainsAny((byte)'\n', (byte)'\r'));
+            var isText = JsonShape.IsText(field) || HasOpaquePayload(owner)
+                || (isLine && bytes.Span.ContainsAny((byte)'\n', (byte)'\r'));
             WriteBytes(json, field.Name, bytes.Memory, isText);
             return;
         }
@@ -109,6 +111,11 @@ public static class JsonWriter
             WriteValue(json, field, value, isLine);
         }
     }
+
+    // A client's JSON parser would lose the whitespace and number formats of bytes that happen to be JSON.
+    private static bool HasOpaquePayload(IMessage owner) =>
+        owner.Descriptor.FindFieldByName("content_type")?.Accessor.GetValue(owner) is string { Length: > 0 } type
+        && !type.Contains("json", StringComparison.OrdinalIgnoreCase);
 
     private static void WriteValue(Utf8JsonWriter json, FieldDescriptor field, object value, bool isLine)
     {

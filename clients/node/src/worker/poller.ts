@@ -2,7 +2,6 @@ import { randomUUID } from "node:crypto";
 import { hostname } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf, type StopReason } from "../errors.js";
-import { parsePollResponse } from "../json.js";
 import type { WireAck, WireLease } from "../wire.js";
 import { Attempt, type AttemptServices, runTimeoutMs } from "./attempt.js";
 
@@ -77,7 +76,7 @@ export class Poller {
       held_leases: [...this.#running.keys()],
     };
     const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
-    return transport.request("POST", path, { body, waitMs: WAIT_MS, retryMs: RETRY_MS, parse: parsePollResponse });
+    return transport.request("POST", path, { body, waitMs: WAIT_MS, retryMs: RETRY_MS });
   }
 
   // A response permits a start only while it is fresh. If the process was blocked in the meantime, the job may already

@@ -78,8 +78,8 @@ def read_payload(job: Mapping[str, Any]) -> Any:
     payload = _read_bytes_field(job, "payload")
     content_type = job.get("content_type", "").partition(";")[0]
     if content_type == BYTES_TYPE and not isinstance(payload, bytes):
-        # The API returns bytes that happen to be text or JSON as such.
-        return (to_json(payload) if isinstance(payload, dict | list) else payload or "").encode()
+        # The API returns bytes that happen to be text as a string.
+        return (payload or "").encode()
     return json.loads(payload) if isinstance(payload, str | bytes) and content_type == JSON_TYPE else payload
 
 

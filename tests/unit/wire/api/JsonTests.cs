@@ -125,6 +125,20 @@ public sealed class JsonTests
     public void Payloads_that_look_like_JSON_are_kept_too(string payload) =>
         Assert.True(IsKept(ByteString.CopyFromUtf8(payload)));
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("application/json", false)]
+    [InlineData("application/vnd.shop+json", false)]
+    [InlineData("application/octet-stream", true)]
+    [InlineData("text/plain", true)]
+    public void A_payload_of_another_content_type_is_a_string_even_if_it_is_JSON(string contentType, bool isString)
+    {
+        var job = new JobSpec { Payload = ByteString.CopyFromUtf8("[1,  2]"), ContentType = contentType };
+        using var json = System.Text.Json.JsonDocument.Parse(JsonWriter.Write(job));
+
+        Assert.Equal(isString ? "\"[1,  2]\"" : "[1,  2]", json.RootElement.GetProperty("payload").GetRawText());
+    }
+
     private static string ErrorOf(string job) =>
         Assert.Throws<JsonFieldException>(() => Read(JobSpec.Descriptor, job)).Message;
 
