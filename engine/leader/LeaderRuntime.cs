@@ -243,6 +243,9 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// <summary>The workers subscribed to a queue, oldest first.</summary>
     public IReadOnlyList<WorkerView> WorkersOf(uint queue, int countMax) => _sessions.WorkersOf(queue, countMax);
 
+    /// <inheritdoc cref="SessionTracker.CountAbandoned"/>
+    public Dictionary<uint, int> CountAbandoned() => _sessions.CountAbandoned();
+
     public async ValueTask DisposeAsync()
     {
         _log.Leading -= OnLeading;

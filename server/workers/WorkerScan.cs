@@ -57,13 +57,13 @@ internal sealed class WorkerScan(Replica node)
 
         bool IsAsked(SessionView session) =>
             session.Namespace == space && (queue == 0 || session.Queues.Contains(queue))
-            && session.WorkerName.Contains(request.Contains, StringComparison.OrdinalIgnoreCase);
+            && session.WorkerName.Contains(request.Contains, StringComparison.OrdinalIgnoreCase)
+            && node.Runtime.FindWorker(session.Number) is not { IsAbandoned: true };
     }
 
     private async Task<Worker> DescribeAsync(SessionView session, int jobsMax, long epochUnixMs)
     {
         var live = node.Runtime.FindWorker(session.Number);
-        var prefetched = live?.PrefetchedOf(session.Leased) ?? 0;
         var message = new Worker
         {
             Session = SessionIds.ShownOf(session.Id),
@@ -75,10 +75,8 @@ internal sealed class WorkerScan(Replica node)
             Slots = live?.Slots ?? 0,
             ConnectedAt = Times.ToTimestamp(epochUnixMs, session.OpenedMs),
             Leased = session.Leased,
-            Prefetched = prefetched,
-
-            // Cap at the slot count, because finished handlers keep their leases until their results are committed.
-            Running = Math.Min(session.Leased - prefetched, live?.Slots is > 0 and var slots ? slots : int.MaxValue),
+            Prefetched = live?.PrefetchedOf(session.Leased) ?? 0,
+            Running = live?.RunningOf(session.Leased) ?? 0,
         };
         if (session.QuarantinedUntilMs is { } quarantineMs)
         {

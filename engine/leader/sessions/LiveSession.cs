@@ -18,6 +18,8 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
 
     public uint Number => view.Number;
     public SessionId Id => view.Id;
+    public uint Namespace => view.Namespace;
+    public string WorkerName => view.WorkerName;
     public long TtlMs => view.TtlMs;
     public IReadOnlyList<uint> Queues => view.Queues;
 
@@ -49,6 +51,7 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
         {
             field = value;
             HasSpoken |= value is not null;
+            IsAbandoned &= value is null;
         }
     }
 
@@ -57,6 +60,9 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// the worker reported to a previous leader.
     /// </summary>
     public bool HasSpoken { get; private set; }
+
+    /// <summary>See <see cref="WorkerView.IsAbandoned"/>.</summary>
+    public bool IsAbandoned { get; set; }
 
     /// <summary>True once expiry has been proposed. The session can no longer be renewed.</summary>
     public bool IsExpiring { get; set; }

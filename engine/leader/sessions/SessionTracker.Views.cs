@@ -3,6 +3,9 @@ namespace Sched.Leader;
 /// <summary>Read-only views of workers, for operators.</summary>
 internal sealed partial class SessionTracker
 {
+    // The sessions that earlier leaders opened, by worker name.
+    private ILookup<string, LiveSession>? _inherited;
+
     /// <summary>
     /// Returns the leader's view of a session's worker, or null if the session is not open or this node is not the
     /// leader.
@@ -12,7 +15,24 @@ internal sealed partial class SessionTracker
 
     /// <summary>The workers subscribed to a queue, oldest first.</summary>
     public IReadOnlyList<WorkerView> WorkersOf(uint queue, int countMax) =>
-        [.. _sessions.Values.Where(session => session.Queues.Contains(queue)).Take(countMax).Select(ViewOf)];
+    [
+        .. _sessions.Values.Where(session => !session.IsAbandoned && session.Queues.Contains(queue))
+            .Take(countMax).Select(ViewOf),
+    ];
+
+    /// <summary>Counts the abandoned sessions of each namespace. See <see cref="WorkerView.IsAbandoned"/>.</summary>
+    public Dictionary<uint, int> CountAbandoned() => _sessions.Values.Where(static session => session.IsAbandoned)
+        .CountBy(static session => session.Namespace).ToDictionary();
+
+    // A worker gives up its session when an outage lasts longer than the TTL, but a new leader grants every session a
+    // full TTL. Names are not unique, so a match changes only what is shown, and is undone if the session resumes.
+    private void NoteAbandoned(LiveSession successor)
+    {
+        var earlier = _inherited?[successor.WorkerName].FirstOrDefault(session =>
+            session is { HasSpoken: false, IsAbandoned: false, IsExpiring: false }
+            && session.Queues.SequenceEqual(successor.Queues));
+        earlier?.IsAbandoned = true;
+    }
 
     private WorkerView ViewOf(LiveSession session)
     {
@@ -30,6 +50,7 @@ internal sealed partial class SessionTracker
             ExpiresMs = heardMs + (long)session.Timeout.TotalMilliseconds,
             Started = session.Started,
             HasReported = session.HasSpoken,
+            IsAbandoned = session.IsAbandoned,
         };
     }
 }

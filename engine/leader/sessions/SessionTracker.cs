@@ -88,6 +88,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
             _sessions.Add(view.Number, new LiveSession(view, now) { IsExpiring = view.IsExpiring });
         }
 
+        _inherited = _sessions.Values.ToLookup(static session => session.WorkerName, StringComparer.Ordinal);
         _awakeAt = now;
         _awake.Change(AwakeEvery, AwakeEvery);
         foreach (var half in _sessions.Values.Where(static session => session.IsExpiring).ToArray())
@@ -110,6 +111,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
 
         _awake.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _sessions.Clear();
+        _inherited = null;
         foreach (var held in _pendingKeepAlives)
         {
             held.Answer.TrySetException(new NotLeaderException());
@@ -201,6 +203,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
             throw new NotLeaderException();
         }
 
+        NoteAbandoned(session);
         (session.Client, session.Address, session.Types) = (caller, hello.Address ?? caller, hello.Types);
         (session.IsWithoutStream, session.IsForOneTake) = (hello.IsWithoutStream, hello.IsForOneTake);
         session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), applied.Index)

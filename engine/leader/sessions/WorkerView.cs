@@ -23,6 +23,18 @@ public sealed record WorkerView(uint Session, string Address, IReadOnlyList<stri
     /// <summary>False until the worker has reached this leader and listed its started handlers.</summary>
     public bool HasReported { get; init; }
 
+    /// <summary>
+    /// True if the session dates from an earlier leader and its worker has opened a new session instead of resuming it.
+    /// The session keeps its leases until it expires, but is not counted as a worker.
+    /// </summary>
+    public bool IsAbandoned { get; init; }
+
+    /// <summary>
+    /// How many of the session's leases have a running handler. The result is at most the slot count, although finished
+    /// handlers keep their leases until their results are committed.
+    /// </summary>
+    public int RunningOf(int leased) => Math.Min(Math.Min(leased, Started.Count), Slots > 0 ? Slots : int.MaxValue);
+
     /// <summary>Whether a leased job is still waiting for a free slot on the worker.</summary>
     public bool IsPrefetched(FencingToken token) => HasReported && !Started.Contains(token.Value);
 

@@ -33,6 +33,30 @@ public sealed class LeaderChangeTests
     }
 
     [Fact]
+    public void A_worker_that_opens_a_new_session_instead_of_resuming_is_counted_once()
+    {
+        using var cluster = new FaultFreeLeader();
+        Open("q");
+        Open("q");
+        cluster.ChangeTerm();
+
+        // All these workers have the same name, but a worker of another queue cannot be the same worker.
+        Open("other");
+        Assert.Empty(cluster.Runtime.CountAbandoned());
+
+        Open("q");
+        Assert.Equal([2U, 4U], cluster.Runtime.WorkersOf(1, 10).Select(static worker => worker.Session));
+        Assert.Equal([1], cluster.Runtime.CountAbandoned().Values);
+
+        Open("q");
+        Open("q");
+        Assert.Equal([4U, 5U, 6U], cluster.Runtime.WorkersOf(1, 10).Select(static worker => worker.Session));
+
+        void Open(string queue) =>
+            cluster.Run(() => cluster.OpenAsync(Namespace, queue, slots: 1, prefetch: 0, TimeSpan.Zero));
+    }
+
+    [Fact]
     public void A_waiting_job_expires_at_its_start_deadline()
     {
         using var cluster = new FaultFreeLeader();
