@@ -112,6 +112,10 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
         ["queue list"] = "  schedctl queue list; schedctl queue list mail; schedctl queue list --output json",
         ["queue get"] = "  schedctl queue get mail                 # shows why jobs are waiting, and the last error",
         ["queue stats"] = "  schedctl queue stats mail --by 15m; schedctl queue stats --by 1d",
+        ["queue keys"] = """
+              schedctl queue keys mail                   # the tenants with the largest backlog
+              schedctl queue keys --key acme             # what one tenant is waiting for, in all queues
+            """,
         ["queue put"] = """
               schedctl queue put mail --namespace billing --max-attempts 10 --backoff 2s --run-timeout 5m
               schedctl queue put sms --max-concurrency 50 --rate 100/s --burst 20 --key-max-concurrency 1

@@ -4,7 +4,7 @@ using Sched.Sdk;
 
 namespace Sched.Cli.Queues;
 
-/// <summary><c>queue list|get|put|pause|resume|stats|delete</c>.</summary>
+/// <summary><c>queue list|get|put|pause|resume|stats|keys|delete</c>.</summary>
 internal static class QueueCommands
 {
     public static Command New(GlobalOptions globals, CliEnvironment environment) =>
@@ -20,6 +20,7 @@ internal static class QueueCommands
             globals,
             environment),
         QueueStatsCommand.New(globals, environment),
+        QueueKeysCommand.New(globals, environment),
         DeleteCommand.NewForQueue(globals, environment),
     };
 

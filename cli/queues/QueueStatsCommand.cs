@@ -11,7 +11,7 @@ internal static class QueueStatsCommand
     private static readonly Column[] Columns =
     [
         new("FROM"),
-        .. new[] { "STARTED", "SUCCEEDED", "FAILED", "DEAD", "EXPIRED" }
+        .. new[] { "STARTED", "SUCCEEDED", "ERRORS", "DEAD", "EXPIRED" }
             .Select(static heading => new Column(heading, IsNumber: true)),
         new("DELAY"),
         new("RUN TIME"),
@@ -71,7 +71,8 @@ internal static class QueueStatsCommand
             Show(period.Stats.Delay), Show(period.Stats.RunTime),
         }));
         printer.Hint(
-            "FAILED counts attempts. DELAY is from due time to start. Times are averages.\nIdle periods are omitted.");
+            "ERRORS counts failed attempts. DELAY is from due time to start.\n"
+            + "Times are averages. Idle periods are omitted.");
     }
 
     private static string Show(DurationStats? times) => times is null ? "" : TimeText.Show(times.Mean.ToTimeSpan());

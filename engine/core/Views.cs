@@ -104,6 +104,9 @@ public sealed record NamespaceView(string Name, NamespaceLimits Limits)
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>
     public long Failed { get; init; }
 
+    public long Dead { get; init; }
+    public long Unknown { get; init; }
+
     /// <summary>The number of open worker sessions.</summary>
     public int Sessions { get; init; }
 

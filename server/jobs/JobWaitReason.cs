@@ -79,18 +79,9 @@ internal sealed class JobWaitReason(Replica node)
         var (hold, limits) =
             node.Host.Read(engine => (engine.Queues.HoldOf(seq, queue), engine.Queues.Get(queue).Limits));
         var reason = new QueueWaitReason(job.Namespace, job.Spec.Queue, times);
-        return reason.OfHold(in hold, limits.All) ?? hold.Kind switch
-        {
-            BlockReason.MaxConcurrencyPerKey =>
-                $"Its key '{job.Spec.Key}' is at its concurrency limit: {hold.Leased} of "
-                + $"{limits.PerKey.MaxConcurrency} "
-                + "jobs are leased. The next job starts when one finishes. To change the limit, use 'schedctl queue "
-                + "put' with --key-max-concurrency.",
-            BlockReason.KeyRate =>
-                $"Its key '{job.Spec.Key}' is at its rate limit. The next job with this key may start "
-                + $"{times.Until(hold.UntilMs)}. To change the limit, use 'schedctl queue put' with --key-rate.",
-            _ => OfWorkers(job, seq, queue, reason),
-        };
+        return reason.OfHold(in hold, limits.All)
+            ?? reason.OfKey(job.Spec.Key, in hold, limits.PerKey)
+            ?? OfWorkers(job, seq, queue, reason);
     }
 
     private string OfWorkers(Job job, long seq, uint queue, QueueWaitReason reason)

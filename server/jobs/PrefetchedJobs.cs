@@ -9,26 +9,52 @@ internal static class PrefetchedJobs
     public static bool Contains(Replica node, in RunView run) =>
         run.State == RunState.Leased && node.Runtime.FindWorker(run.Session)?.IsPrefetched(run.Token) == true;
 
-    /// <summary>Counts prefetched jobs per queue. Reads leases only for workers that have prefetched jobs.</summary>
-    public static Dictionary<uint, int> CountByQueue(Replica node)
+    public static Dictionary<uint, IdleLeases> CountByQueue(Replica node) =>
+        CountBy(node, static (_, lease) => lease.Queue);
+
+    /// <summary>Counts the leases without a running handler. Reads leases only for workers that have any.</summary>
+    public static Dictionary<TGroup, IdleLeases> CountBy<TGroup>(
+        Replica node, Func<JobEngine, LeaseView, TGroup> groupOf)
+        where TGroup : notnull
     {
-        var counts = new Dictionary<uint, int>();
+        var counts = new Dictionary<TGroup, IdleLeases>();
         var leases = new List<LeaseView>();
         foreach (var session in node.Host.Read(static engine => engine.Sessions.List(0, Limits.SessionsMax)))
         {
-            if (node.Runtime.FindWorker(session.Number) is not { } worker || worker.PrefetchedOf(session.Leased) == 0)
+            if (node.Runtime.FindWorker(session.Number) is not { } worker
+                || worker.RunningOf(session.Leased) == session.Leased)
             {
                 continue;
             }
 
             leases.Clear();
-            node.Host.Locked(engine => engine.Sessions.ListLeases(session.Number, leases));
-            foreach (var lease in leases.Where(lease => worker.IsPrefetched(lease.Token)))
+            var groups = node.Host.Read(engine =>
             {
-                counts[lease.Queue] = counts.GetValueOrDefault(lease.Queue) + 1;
+                engine.Sessions.ListLeases(session.Number, leases);
+                return leases.ConvertAll(lease => groupOf(engine, lease));
+            });
+
+            // If more handlers have started than the worker has slots, the oldest are taken to have finished.
+            var running = worker.RunningOf(leases.Count);
+            for (var i = leases.Count - 1; i >= 0; i--)
+            {
+                if (running > 0 && worker.Started.Contains(leases[i].Token.Value))
+                {
+                    running--;
+                    continue;
+                }
+
+                var (total, prefetched) = counts.GetValueOrDefault(groups[i]);
+                counts[groups[i]] =
+                    new IdleLeases(total + 1, prefetched + (worker.IsPrefetched(leases[i].Token) ? 1 : 0));
             }
         }
 
         return counts;
     }
 }
+
+/// <summary>Leases whose handlers are not known to be running.</summary>
+/// <param name="Total">All such leases, including those whose results are being committed.</param>
+/// <param name="Prefetched">The leases that wait for a free slot.</param>
+internal readonly record struct IdleLeases(int Total, int Prefetched);

@@ -17,11 +17,42 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
     /// Explains why the queue's jobs are waiting. Returns an empty string if no job is waiting or nothing is holding
     /// the jobs back.
     /// </summary>
-    public string Of(in QueueView queue, in BlockedRun hold, QueueWorkerCounts counts) =>
-        queue is { Ready: 0, IsPaused: false } ? ""
-        : OfHold(in hold, queue.Limits.All)
-            ?? (queue.Ready == queue.Throttled ? OfKeys(queue.Throttled) : OfWorkers(counts, contentType: "", ""))
-            ?? "";
+    public string Of(in QueueView queue, in BlockedRun hold, QueueWorkerCounts counts, ThrottledKeys keys)
+    {
+        if (queue is { Ready: 0, IsPaused: false })
+        {
+            return "";
+        }
+
+        var limit = queue.Limits.PerKey;
+        if (OfHold(in hold, queue.Limits.All) is { } reason)
+        {
+            return reason;
+        }
+
+        if (keys.Jobs == 0)
+        {
+            var limits = LimitsOf(limit, limit.MaxConcurrency > 0, limit.Rate.IsSet);
+            return OfWorkers(counts, contentType: "", limits.Length == 0 ? "" : $"Each key has {limits}. ") ?? "";
+        }
+
+        return keys.Jobs < queue.Ready && OfWorkers(counts, contentType: "", "") is { } workers
+            ? $"{OfKeys(keys, limit)} The other jobs are waiting for a worker. {workers}"
+            : $"{OfKeys(keys, limit)} More workers would not start them sooner. {HowToChange(keys)}";
+    }
+
+    /// <summary>Explains that a key is at its concurrency or rate limit. Returns null if neither applies.</summary>
+    public string? OfKey(string key, in BlockedRun hold, RunLimit limit) => hold.Kind switch
+    {
+        BlockReason.MaxConcurrencyPerKey =>
+            $"Key '{key}' is at its concurrency limit: {hold.Leased} of {limit.MaxConcurrency} jobs are leased. "
+            + "The next job starts when one finishes. To change the limit, use 'schedctl queue put' with "
+            + "--key-max-concurrency.",
+        BlockReason.KeyRate =>
+            $"Key '{key}' is at its rate limit of {RateOf(limit.Rate)}. The next job with this key may start "
+            + $"{times.Until(hold.UntilMs)}. To change the limit, use 'schedctl queue put' with --key-rate.",
+        _ => null,
+    };
 
     /// <summary>
     /// Explains that the queue is paused or at its concurrency or rate limit. Returns null if none of these applies.
@@ -63,11 +94,29 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
         };
     }
 
-    private static string OfKeys(long jobs) =>
-        (jobs == 1
-            ? "1 job is waiting because its key is at its concurrency or rate limit."
-            : $"{jobs} jobs are waiting because their keys are at their concurrency or rate limits.")
-        + " To change the limits, use 'schedctl queue put' with --key-max-concurrency or --key-rate.";
+    private static string OfKeys(ThrottledKeys keys, RunLimit limit)
+    {
+        var others = keys.Count - keys.Names.Count;
+        var which = keys.Names.Count == 0 ? ""
+            : $": {string.Join(", ", keys.Names.Select(static key => $"'{key}'"))}"
+                + (others > 0 ? $" and {(keys.IsSample ? "at least " : "")}{Count(others, "other key")}" : "");
+        return $"{Count(keys.Jobs, "job")} {(keys.Jobs == 1 ? "is" : "are")} held back by "
+            + $"{LimitsOf(limit, keys.HasConcurrencyLimit, keys.HasRateLimit)} for each key{which}.";
+    }
+
+    private static string LimitsOf(RunLimit limit, bool hasConcurrency, bool hasRate) => string.Join(" and ", new[]
+    {
+        hasConcurrency ? $"a concurrency limit of {Count(limit.MaxConcurrency)}" : null,
+        hasRate ? $"a rate limit of {RateOf(limit.Rate)}" : null,
+    }.OfType<string>());
+
+    private static string RateOf(Engine.Rate rate) =>
+        $"{Count(rate.Count, "job")} in {DurationFormat.Of(TimeSpan.FromMilliseconds(rate.PeriodMs))}";
+
+    private static string HowToChange(ThrottledKeys keys) => "To change the limit, use 'schedctl queue put' with "
+        + (!keys.HasRateLimit ? "--key-max-concurrency."
+            : keys.HasConcurrencyLimit ? "--key-max-concurrency or --key-rate."
+            : "--key-rate.");
 
     private string WorkerCommand(string contentType) => contentType == ShellJobDetector.KubernetesContentType
         ? ShellCommand.Of(space, "worker kubernetes", ("--queue", name))

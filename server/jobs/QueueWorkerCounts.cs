@@ -17,17 +17,26 @@ namespace Sched.Server.Jobs;
 internal readonly record struct QueueWorkerCounts(
     int Workers, int Able, long Slots, bool HasQuarantined, bool HasFreeSlot)
 {
+    /// <summary>The number of handlers that the workers are running, for this queue or any other.</summary>
+    public long Running { get; private init; }
+
     /// <param name="worker">The leader's in-memory state for the worker; null if the leader is not tracking it.</param>
     /// <param name="session">The worker's session; null if it has ended.</param>
-    public QueueWorkerCounts With(WorkerView? worker, SessionView? session) =>
-        worker is not { Slots: > 0, UnresponsiveSinceMs: null }
-            ? this with { Workers = Workers + 1 }
-            : new QueueWorkerCounts(
-                Workers + 1,
-                Able + 1,
-                Slots + worker.Slots,
-                HasQuarantined || session?.QuarantinedUntilMs is not null,
-                HasFreeSlot || session?.Leased < worker.Slots);
+    public QueueWorkerCounts With(WorkerView? worker, SessionView? session)
+    {
+        var counts = this with
+        {
+            Workers = Workers + (worker is { IsAbandoned: true } ? 0 : 1),
+            Running = Running + (worker?.RunningOf(session?.Leased ?? 0) ?? 0),
+        };
+        return worker is not { Slots: > 0, UnresponsiveSinceMs: null } ? counts : counts with
+        {
+            Able = Able + 1,
+            Slots = Slots + worker.Slots,
+            HasQuarantined = HasQuarantined || session?.QuarantinedUntilMs is not null,
+            HasFreeSlot = HasFreeSlot || session?.Leased < worker.Slots,
+        };
+    }
 
     /// <summary>Counts the workers of all queues in one pass over the sessions.</summary>
     public static Dictionary<uint, QueueWorkerCounts> OfAll(Replica node)

@@ -46,12 +46,16 @@ internal sealed partial class QueueEndpoint
                 .Where(static alert => !alert.IsSilenced)
                 .CountBy(static alert => alert.Key.Namespace)
                 .ToDictionary();
+            var abandoned = node.Runtime.CountAbandoned();
             foreach (var name in names.Take(NamespacesPerPage))
             {
                 // Read one namespace per lock acquisition, because summing its failed jobs can scan a million queues.
                 if (node.Host.Read(engine => engine.Namespaces.Find(name)) is { } view)
                 {
-                    response.Namespaces.Add(MessageOf(view, alerts.GetValueOrDefault(name), epoch));
+                    var message = MessageOf(view, alerts.GetValueOrDefault(name), epoch);
+                    var number = node.Host.Read(engine => engine.Namespaces.TryGet(name, out var found) ? found : 0);
+                    message.Workers = Math.Max(0, message.Workers - abandoned.GetValueOrDefault(number));
+                    response.Namespaces.Add(message);
                 }
 
                 await Task.Yield();
@@ -95,6 +99,8 @@ internal sealed partial class QueueEndpoint
         Jobs = view.LiveJobs,
         Bytes = view.PayloadBytes,
         Failed = view.Failed,
+        Dead = view.Dead,
+        Unknown = view.Unknown,
         Workers = view.Sessions,
         Limits = PolicyMapper.ToMessage(view.Limits),
         Alerts = alerts,

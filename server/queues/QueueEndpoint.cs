@@ -15,6 +15,7 @@ internal sealed partial class QueueEndpoint(Replica node) : QueueService.QueueSe
 
     private readonly QueueScan _queues = new(node);
     private readonly StatsHistory _stats = new(node);
+    private readonly KeyBacklogReader _keys = new(node);
 
     public override Task<ListQueuesResponse> ListQueues(ListQueuesRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
@@ -26,7 +27,10 @@ internal sealed partial class QueueEndpoint(Replica node) : QueueService.QueueSe
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
             var (number, _) = QueueIdResolver.Find(node, space, "");
-            var response = await _queues.ReadAsync(space, number, request.Contains, place, pageSize, epoch);
+
+            // A restricted caller does not see fairness keys, which may belong to another application's jobs.
+            var response = await _queues.ReadAsync(
+                space, number, request.Contains, place, pageSize, epoch, namesKeys: !Caller.Of(context).IsOwnOnly);
 
             // The response may include entries applied after the read barrier, so report the higher revision.
             response.Revision = Math.Max(index, response.Revision);
@@ -113,6 +117,21 @@ internal sealed partial class QueueEndpoint(Replica node) : QueueService.QueueSe
             var response = queue == 0
                 ? await _stats.ReadAsync(PeriodOwner.Namespace, space, periodMs, epoch)
                 : await _stats.ReadAsync(PeriodOwner.Queue, queue, periodMs, epoch);
+            response.Revision = index;
+            return response;
+        });
+
+    public override Task<GetKeyBacklogResponse> GetKeyBacklog(
+        GetKeyBacklogRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
+        {
+            ThrowIf(FieldValidator.Key("key", request.Key)
+                | (request.MaxKeys is >= 0 and <= KeyBacklogReader.KeysMax
+                    ? null
+                    : InvalidField(
+                        "max_keys", $"it is {request.MaxKeys}, but must be from 1 to {KeyBacklogReader.KeysMax}.")));
+            var index = await node.Runtime.BarrierAsync(context.CancellationToken);
+            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
+            var response = await _keys.ReadAsync(RequestDefaults.Namespace(request.Namespace), request, epoch);
             response.Revision = index;
             return response;
         });

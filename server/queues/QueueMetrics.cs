@@ -62,7 +62,7 @@ internal sealed class QueueMetrics
                 some,
                 queue => Row.Of(engine, queue.Number, spaces[queue.Namespace]) with
                 {
-                    Prefetched = prefetched.GetValueOrDefault(queue.Number),
+                    Prefetched = prefetched.GetValueOrDefault(queue.Number).Prefetched,
                 })));
             await Task.Yield();
         }

@@ -15,6 +15,7 @@ internal sealed class QueueScan(Replica node)
     private const int BytesPerPage = 2 << 20;
 
     private readonly JobLookup _lookup = new(node);
+    private readonly KeyBacklogReader _keys = new(node);
 
     /// <param name="space">The name of the namespace.</param>
     /// <param name="number">The namespace's internal ID.</param>
@@ -22,12 +23,14 @@ internal sealed class QueueScan(Replica node)
     /// <param name="place">The cursor to start from.</param>
     /// <param name="countMax">The maximum number of queues on the page.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
+    /// <param name="namesKeys">Whether wait reasons may name fairness keys.</param>
     public async Task<ListQueuesResponse> ReadAsync(
-        string space, uint number, string contains, SearchCursor place, int countMax, long epochUnixMs)
+        string space, uint number, string contains, SearchCursor place, int countMax, long epochUnixMs, bool namesKeys)
     {
         var unknown = await _lookup.UnknownTypesAsync();
         var crowds = QueueWorkerCounts.OfAll(node);
-        var prefetched = PrefetchedJobs.CountByQueue(node);
+        var idle = PrefetchedJobs.CountByQueue(node);
+        Dictionary<uint, ThrottledKeys>? throttled = null;
         var times = new RelativeTimes(epochUnixMs, node.Runtime.NowMs);
         var last = node.Host.Read(static engine => engine.Queues.Count);
         var response = new ListQueuesResponse();
@@ -58,9 +61,22 @@ internal sealed class QueueScan(Replica node)
                 var counts = crowds.GetValueOrDefault(queue.Number);
                 var message = MessageOf(in state, epochUnixMs);
                 message.Workers = counts.Workers;
-                message.Prefetched = Math.Min(queue.Leased, prefetched.GetValueOrDefault(queue.Number));
+                var (notRunning, prefetched) = idle.GetValueOrDefault(queue.Number);
+                message.Prefetched = Math.Min(queue.Leased, prefetched);
+                message.Running = Math.Clamp(queue.Leased - notRunning, 0, counts.Running);
                 message.UnsupportedTypes.Add(unknown[queue.Number]);
-                message.WaitReason = new QueueWaitReason(space, queue.Name, times).Of(in queue, state.Hold, counts);
+                var keys = new ThrottledKeys();
+                if (queue.Ready > 0 && queue.Limits.PerKey is { MaxConcurrency: > 0 } or { Rate.IsSet: true })
+                {
+                    throttled ??= await _keys.ReadThrottledAsync(number);
+                    keys = throttled.GetValueOrDefault(queue.Number, keys);
+                    keys.Reconcile(in queue);
+                    keys.Names = namesKeys ? await _keys.NamesAsync(keys.Largest) : [];
+                    message.Throttled = keys.Jobs;
+                }
+
+                message.WaitReason =
+                    new QueueWaitReason(space, queue.Name, times).Of(in queue, state.Hold, counts, keys);
                 message.LastError = queue.LastFailed == 0 ? "" : await LastErrorAsync(queue.LastFailed);
                 response.Queues.Add(message);
                 bytes += message.CalculateSize();

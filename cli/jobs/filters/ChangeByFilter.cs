@@ -135,7 +135,8 @@ internal sealed class ChangeByFilter(CommandContext context, JobChange change, J
             var seconds = Math.Max(1, time.GetElapsedTime(start).TotalSeconds);
             report(
                 $"{Count(progress.Changed, "job")} changed, {Count(progress.Rejected)} rejected, "
-                + $"{Count((long)((progress.Changed + progress.Rejected) / seconds))}/s. Ctrl-C stops the operation.");
+                + $"{Count((long)((progress.Changed + progress.Rejected) / seconds))}/s since the start. "
+                + "Ctrl-C stops the operation.");
         };
     }
 

@@ -46,7 +46,7 @@ public sealed class NamespaceQueries
             return null;
         }
 
-        var (scheduled, ready, leased, failed) = (0L, 0L, 0L, 0L);
+        var (scheduled, ready, leased, failed, dead, unknown) = (0L, 0L, 0L, 0L, 0L, 0L);
         foreach (var number in space.Queues.Values)
         {
             ref readonly var queue = ref _queues[number].Look;
@@ -54,6 +54,8 @@ public sealed class NamespaceQueries
             ready += queue.Ready;
             leased += queue.Leased;
             failed += queue.Failed;
+            dead += queue.Dead;
+            unknown += queue.Unknown;
         }
 
         return new NamespaceView(space.Name, space.MayHave)
@@ -69,6 +71,8 @@ public sealed class NamespaceQueries
             Ready = ready,
             Leased = leased,
             Failed = failed,
+            Dead = dead,
+            Unknown = unknown,
             Stats = _queues.StatsOf(PeriodOwner.Namespace).Show(space.Number),
         };
     }

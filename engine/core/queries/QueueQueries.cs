@@ -70,6 +70,27 @@ public sealed class QueueQueries
     /// <summary>Which queue setting blocks a ready run from being leased.</summary>
     public BlockedRun HoldOf(long seq, uint queue) => _ready.HoldOf(_queues[queue], seq);
 
+    /// <summary>Which queue setting blocks the ready runs of a fairness key from being leased.</summary>
+    public BlockedRun HoldOfKey(in KeyView key) => _ready.HoldOfKey(_queues[key.Queue], key.Number);
+
+    /// <summary>Lists the fairness keys of a namespace that have ready runs.</summary>
+    /// <param name="space">The namespace.</param>
+    /// <param name="from">The position to start at; 0 for the first page.</param>
+    /// <param name="keysMax">How many keys to examine, including those of other namespaces.</param>
+    /// <param name="into">Receives the keys.</param>
+    /// <returns>The position to continue at; -1 at the end.</returns>
+    public int ListKeys(uint space, int from, int keysMax, List<KeyView> into) =>
+        _ready.ListKeys(space, from, keysMax, into);
+
+    /// <summary>Finds a fairness key that has ready or leased runs in a queue.</summary>
+    public KeyView? FindKey(uint queue, ReadOnlySpan<byte> name) => _ready.FindKey(_queues[queue], name);
+
+    /// <summary>Finds the oldest ready run of a fairness key. Checks only the front of each subqueue.</summary>
+    public KeyHead OldestOfKey(in KeyView key) => _ready.OldestOfKey(_queues[key.Queue], key.Number);
+
+    /// <inheritdoc cref="ReadyRuns.KeyNumberOf"/>
+    public long KeyNumberOf(long seq) => _ready.KeyNumberOf(seq);
+
     /// <summary>The effective policy of a job in its current queue.</summary>
     public RunPolicy RulesOf(in JobRecord job, uint queue) =>
         (job.Spec.Policy ?? RunPolicy.Unset).Within(_queues[queue].Rules);

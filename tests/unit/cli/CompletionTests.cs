@@ -21,7 +21,7 @@ public sealed class CompletionTests
     [Theory]
     [InlineData("schedctl j", "job")]
     [InlineData("schedctl job ca", "cancel")]
-    [InlineData("schedctl queue ", "delete get list pause put resume stats")]
+    [InlineData("schedctl queue ", "delete get keys list pause put resume stats")]
     [InlineData("schedctl job submit --unique-conflict re", "reject replace return-existing")]
     [InlineData("schedctl job list --sta", "--state")]
     [InlineData("schedctl job list --state l", "leased")]

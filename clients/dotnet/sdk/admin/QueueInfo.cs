@@ -23,11 +23,11 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     /// </summary>
     public long Throttled => Proto.Throttled;
 
-    /// <summary>The number of leased jobs: <see cref="Running"/> plus <see cref="Prefetched"/>.</summary>
+    /// <summary>The number of leased jobs, including <see cref="Running"/> and <see cref="Prefetched"/>.</summary>
     public long Leased => Proto.Leased;
 
-    /// <summary>The number of leased jobs that have started and whose results are not yet committed.</summary>
-    public long Running => Leased - Prefetched;
+    /// <summary>The number of leased jobs whose handlers are running.</summary>
+    public long Running => Proto.Running;
 
     /// <summary>The number of leased jobs that are buffered on a worker, waiting for a free slot.</summary>
     public long Prefetched => Proto.Prefetched;
@@ -46,6 +46,9 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     /// <see cref="JobState.Unknown"/> or retrying.
     /// </summary>
     public long Failed => Proto.Failed;
+
+    /// <summary>The number of unfinished jobs whose last attempt failed.</summary>
+    public long Retrying => Failed - Dead - Unknown;
 
     /// <summary>The number of jobs that have missed their start deadline since the queue was created.</summary>
     public long Expired => Proto.Expired;

@@ -3,7 +3,12 @@ namespace Sched.Engine;
 /// <summary>Explains which queue setting blocks a ready run from being leased.</summary>
 internal sealed partial class ReadyRuns
 {
-    public BlockedRun HoldOf(QueueState queue, long seq)
+    public BlockedRun HoldOf(QueueState queue, long seq) => HoldOfKey(queue, KeyNumberOf(seq));
+
+    /// <summary>The number of a live run's fairness key; 0 if it has no key.</summary>
+    public long KeyNumberOf(long seq) => runs.TryGetSide(seq, out var side) ? runs.Sides.Peek(side).Terms.Key : 0;
+
+    public BlockedRun HoldOfKey(QueueState queue, long number)
     {
         var limits = queue.Limits;
         if (queue.IsPaused)
@@ -21,7 +26,7 @@ internal sealed partial class ReadyRuns
             return new BlockedRun(BlockReason.QueueRate) { UntilMs = queue.ThrottledUntilMs + entry.SteppedMs };
         }
 
-        return TryFindKey(queue, seq, out var key) ? HoldOf(limits.PerKey, in key) : default;
+        return TryFindKey(queue, number, out var key) ? HoldOf(limits.PerKey, in key) : default;
     }
 
     private BlockedRun HoldOf(RunLimit limit, in KeyRow key) =>
@@ -30,11 +35,10 @@ internal sealed partial class ReadyRuns
             ? new BlockedRun(BlockReason.KeyRate) { UntilMs = key.Gate.OpensMs(limit.Rate) + entry.SteppedMs }
         : default;
 
-    // Finds the row of a run's fairness key. Unlike KeyOf, it never creates the row or modifies the run.
-    private bool TryFindKey(QueueState queue, long seq, out KeyRow key)
+    // Finds the row of a fairness key. Unlike KeyOf, it never creates the row or modifies a run.
+    private bool TryFindKey(QueueState queue, long number, out KeyRow key)
     {
         key = default;
-        var number = runs.TryGetSide(seq, out var side) ? runs.Sides.Peek(side).Terms.Key : 0;
         while (number != 0 && _keySlots.TryGet(number, out var slot))
         {
             key = _keys.Peek(slot);

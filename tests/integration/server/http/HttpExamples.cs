@@ -78,6 +78,7 @@ internal static class HttpExamples
         ("PauseQueue", """{"namespace": "shop", "name": "other", "note": "for a test"}"""),
         ("ResumeQueue", """{"namespace": "shop", "name": "other"}"""),
         ("GetStats", """{"namespace": "shop", "period": "1h"}"""),
+        ("GetKeyBacklog", """{"namespace": "shop", "queue": "other", "key": "acme", "max_keys": 5}"""),
         ("ListWorkers", """{"namespace": "shop", "queue": "other"}"""),
         ("DrainWorker", """{"namespace": "shop", "name": "w"}"""),
         ("ListAlerts", """{"namespace": "shop"}"""),

@@ -1,0 +1,107 @@
+namespace Sched.Engine;
+
+/// <summary>Reports the backlog of fairness keys. Nothing here changes the state.</summary>
+internal sealed partial class ReadyRuns
+{
+    // How many tickets of one subqueue to examine in the search for a key's oldest run.
+    private const int TicketsPerKeyLook = 1_024;
+
+    /// <inheritdoc cref="QueueQueries.ListKeys"/>
+    public int ListKeys(uint space, int from, int keysMax, List<KeyView> into)
+    {
+        var slot = _keys.Next(from);
+        for (var i = 0; i < keysMax && slot >= 0; i++, slot = _keys.Next(slot + 1))
+        {
+            ref readonly var key = ref _keys.Peek(slot);
+            if (key.Ready > 0 && queues[key.Queue] is var queue && queue.Namespace == space)
+            {
+                into.Add(ViewOf(queue, in key));
+            }
+        }
+
+        return slot;
+    }
+
+    public KeyView? FindKey(QueueState queue, ReadOnlySpan<byte> name) =>
+        queue.Look.Ready + queue.Look.Leased > 0
+        && TryFindKey(queue, JobIds.KeyNumberOf(entry.HashKey, queue.Number, name), out var key)
+        && key.Ready + key.Leased > 0
+            ? ViewOf(queue, in key)
+            : null;
+
+    /// <inheritdoc cref="QueueQueries.OldestOfKey"/>
+    public KeyHead OldestOfKey(QueueState queue, long number)
+    {
+        var oldest = default(KeyHead);
+        if (!TryFindKey(queue, number, out var key) || key.Ready == 0)
+        {
+            return oldest;
+        }
+
+        for (var line = key.FirstLine; line >= 0; line = _lines.Peek(line).NextOfKey)
+        {
+            FindOlder(line, key.Number, ref oldest);
+        }
+
+        // Released and skipped runs wait in subqueues that all keys share.
+        foreach (ref readonly var band in queue.Look.Bands[..])
+        {
+            if (band.IsMade)
+            {
+                FindOlder(band.Returned, key.Number, ref oldest);
+            }
+        }
+
+        for (var line = queue.Look.FirstPassed; line > 0; line = _lines.Peek(line).NextOfKey)
+        {
+            FindOlder(line, key.Number, ref oldest);
+        }
+
+        return oldest;
+    }
+
+    private void FindOlder(int line, long number, ref KeyHead oldest)
+    {
+        ref readonly var row = ref _lines.Peek(line);
+        var looks = 0;
+        foreach (var ticket in row.Tickets)
+        {
+            if (runs.IsReadyFor(in ticket) && KeyNumberOf(ticket.Seq) == number)
+            {
+                oldest = oldest.IsReady && oldest.DueMs <= ticket.Due
+                    ? oldest
+                    : new KeyHead(ticket.Seq, ticket.Due, IsReady: true);
+                return;
+            }
+
+            if (row.Key != NoKey && !oldest.IsReady)
+            {
+                oldest = new KeyHead(ticket.Seq, ticket.Due, IsReady: false);
+            }
+
+            if (++looks == TicketsPerKeyLook)
+            {
+                return;
+            }
+        }
+    }
+
+    // The limits are evaluated here, because a key is marked as throttled only when a grant reaches it. That does not
+    // happen while all workers are busy.
+    private KeyView ViewOf(QueueState queue, in KeyRow key) =>
+        new(key.Queue, key.Number, key.Ready, key.Leased, HoldOf(queue.Limits.PerKey, in key).Kind);
+}
+
+/// <summary>The due runs of one fairness key in one queue.</summary>
+/// <param name="Queue">The queue.</param>
+/// <param name="Number">The key's hash. The key's name is stored only in its jobs.</param>
+/// <param name="Ready">The number of ready runs.</param>
+/// <param name="Leased">The number of leased runs.</param>
+/// <param name="Limit">The per-key limit that the key has reached, if any.</param>
+public readonly record struct KeyView(uint Queue, long Number, long Ready, long Leased, BlockReason Limit);
+
+/// <summary>The run at the head of a fairness key's backlog.</summary>
+/// <param name="Seq">The run; 0 if none was found.</param>
+/// <param name="DueMs">The run's due time.</param>
+/// <param name="IsReady">False if the search found only runs that have left the backlog.</param>
+public readonly record struct KeyHead(long Seq, long DueMs, bool IsReady);
