@@ -8,8 +8,9 @@ namespace Sched.Dashboard;
 /// </summary>
 internal static class ChartGeometry
 {
+    /// <summary>A share from 0% to 100%, so that no bar leaves its chart.</summary>
     public static string Percent(double part, double whole) =>
-        (whole == 0 ? 0 : part / whole).ToString("0.##%", CultureInfo.InvariantCulture);
+        (whole == 0 ? 0 : Math.Clamp(part / whole, 0, 1)).ToString("0.##%", CultureInfo.InvariantCulture);
 
     public static string Number(double number) => number.ToString("0.#", CultureInfo.InvariantCulture);
 }

@@ -20,6 +20,10 @@ public sealed partial class Clock(DateTimeOffset now, TimeZoneInfo zone)
 
     public TimeZoneInfo Zone => zone;
 
+    /// <summary>The period that recent stats cover: the current and the previous hour of UTC.</summary>
+    public string RecentWindow =>
+        $"since {Format(Now.AddTicks(-(Now.UtcTicks % TimeSpan.TicksPerHour)).AddHours(-1))}";
+
     public DateTimeOffset Local(DateTimeOffset time) => TimeZoneInfo.ConvertTime(time, zone);
 
     /// <summary>

@@ -16,7 +16,7 @@ public sealed class QueueForm
     private static readonly TimeSpan Year = TimeSpan.FromDays(366);
 
     private static readonly string[] Rare =
-        ["burst", "keyflight", "keyrate", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging"];
+        ["burst", "keyburst", "backoff", "backoffmax", "delays", "maxage", "aging"];
 
     private readonly QueuePolicy _present;
 

@@ -3,9 +3,9 @@ using Sched.V1;
 namespace Sched.Dashboard;
 
 /// <summary>The finished and due job counts of a 15-minute bucket.</summary>
-public readonly record struct ActivityBucket(long Good, long Bad, long Due)
+public readonly record struct ActivityBucket(long Good, long Bad, long Expired, long Due)
 {
-    public long Total => Good + Bad + Due;
+    public long Total => Good + Bad + Expired + Due;
 }
 
 /// <summary>15-minute buckets for the last 12 hours and the next 24.</summary>
@@ -27,7 +27,7 @@ public sealed class ActivityBuckets
         {
             if (IndexOf(stats.From.ToDateTimeOffset() + (i * Length)) is { } at)
             {
-                All[at] = new ActivityBucket(period.Succeeded, period.Dead + period.Expired, 0);
+                All[at] = new ActivityBucket(period.Succeeded, period.Dead, period.Expired, 0);
             }
         }
 
@@ -49,7 +49,10 @@ public sealed class ActivityBuckets
 
     public long Succeeded => All.Sum(static quarter => quarter.Good);
 
-    public long Failed => All.Sum(static quarter => quarter.Bad);
+    /// <summary>The number of jobs that became dead or unknown.</summary>
+    public long Dead => All.Sum(static quarter => quarter.Bad);
+
+    public long Expired => All.Sum(static quarter => quarter.Expired);
 
     public long Due => All.Sum(static quarter => quarter.Due);
 
@@ -57,9 +60,9 @@ public sealed class ActivityBuckets
     public int? MostDue =>
         Due == 0 ? null : Array.FindIndex(All, quarter => quarter.Due == All.Max(static one => one.Due));
 
-    /// <summary>The bucket with the most failed jobs; null if there are none.</summary>
+    /// <summary>The bucket with the most dead jobs; null if there are none.</summary>
     public int? MostBad =>
-        Failed == 0 ? null : Array.FindIndex(All, quarter => quarter.Bad == All.Max(static one => one.Bad));
+        Dead == 0 ? null : Array.FindIndex(All, quarter => quarter.Bad == All.Max(static one => one.Bad));
 
     public DateTimeOffset TimeOf(int quarter) => From + (quarter * Length);
 

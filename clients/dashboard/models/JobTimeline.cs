@@ -88,6 +88,7 @@ public sealed class JobTimeline
         var attempt = $"Attempt {_job.Attempts}";
         yield return _job.State switch
         {
+            JobState.Leased when _job.IsPrefetched => new JobEvent(start, new JobBadge("ready", "", $"Prefetched{on}")),
             JobState.Leased => new JobEvent(start, new JobBadge("run", "run", $"{attempt} started{on}")),
             JobState.Succeeded =>
                 new JobEvent(start, new JobBadge("ok", "ok", $"{attempt} succeeded after {took}{on}")),

@@ -7,13 +7,17 @@ public static class QueueProperties
 {
     public static IEnumerable<(string Name, string Text)> Of(QueueInfo queue)
     {
-        yield return ("Rate limit", RateOf(queue.Limits?.Rate));
-        yield return ("Max concurrency", queue.Limits?.MaxConcurrency is { } limit
-            ? NumberText.Count(limit)
-            : "no limit");
-        if (queue.Limits?.MaxConcurrencyPerKey is { } perKey)
+        var limits = queue.Limits ?? new QueueLimits();
+        yield return ("Rate limit", RateOf(limits.Rate) ?? Unset(limits.KeyRate));
+        yield return ("Max concurrency", CountOf(limits.MaxConcurrency) ?? Unset(limits.MaxConcurrencyPerKey));
+        if (RateOf(limits.KeyRate) is { } keyRate)
         {
-            yield return ("Max concurrency per key", NumberText.Count(perKey));
+            yield return ("Rate limit per key", keyRate);
+        }
+
+        if (CountOf(limits.MaxConcurrencyPerKey) is { } perKey)
+        {
+            yield return ("Max concurrency per key", perKey);
         }
 
         if (queue.DeclaredLimits is { } declared)
@@ -39,8 +43,26 @@ public static class QueueProperties
         yield return ("Failed retention", SpanOf(queue.FailedRetention, "14 days"));
     }
 
-    private static string RateOf(RateLimit? rate) =>
-        rate is null ? "no limit" : $"{NumberText.Count(rate.Count)} in {DurationFormat.Short(rate.Period)}";
+    /// <summary>All limits of a queue, such as <c>8 at a time, 2 in 1s per key</c>; empty if it has none.</summary>
+    public static string LimitsOf(QueueInfo queue)
+    {
+        var limits = queue.Limits ?? new QueueLimits();
+        (string? Limit, string Unit)[] parts =
+        [
+            (CountOf(limits.MaxConcurrency), " at a time"), (RateOf(limits.Rate), ""),
+            (CountOf(limits.MaxConcurrencyPerKey), " at a time per key"), (RateOf(limits.KeyRate), " per key"),
+        ];
+        return string.Join(
+            ", ", parts.Where(static part => part.Limit is not null).Select(static part => part.Limit + part.Unit));
+    }
+
+    /// <summary>Describes a queue-wide limit that is not set, given the same limit per key.</summary>
+    public static string Unset(object? perKey) => perKey is null ? "no limit" : "only per key";
+
+    private static string? CountOf(int? count) => count is { } known ? NumberText.Count(known) : null;
+
+    private static string? RateOf(RateLimit? rate) =>
+        rate is null ? null : $"{NumberText.Count(rate.Count)} in {DurationFormat.Of(rate.Period)}";
 
     private static string SpanOf(TimeSpan? span, string otherwise) =>
         span is { } known && known != Timeout.InfiniteTimeSpan ? DurationFormat.Short(known) : otherwise;

@@ -25,14 +25,17 @@ public sealed record QueueStatus(string Shape, string Color, string Text)
             return new QueueStatus("pause", "", note.Length == 0 ? "Paused." : $"Paused: “{note}”");
         }
 
-        var dead = queue.Dead + queue.Unknown;
-        var quiet = dead > 0
-            ? new QueueStatus("dead", "bad", $"{NumberText.Count(dead, "dead job")}.")
+        var failures = FailureCounts.Of(queue) with { Retrying = 0 };
+        var quiet = failures.Parts.Length > 0
+            ? new QueueStatus("dead", "bad", string.Join(' ', failures.Parts.Select(
+                static part => $"{NumberText.Count(part.Count, $"{part.State} job")}.")))
             : new QueueStatus("", "", "");
         return queue.Ready == 0 ? quiet
             : queue.Workers == 0 ? new QueueStatus("late", "late", WaitReasons.NoWorker(queue.Name))
             : queue.Limits?.MaxConcurrency is { } limit && queue.Leased >= limit
                 ? new QueueStatus("", "", $"At its limit of {NumberText.Count(limit, "job")}.")
+            : queue.Throttled == queue.Ready
+                ? quiet with { Text = $"{quiet.Text} {UserText.WithoutCommand(queue.WaitReason)}".Trim() }
             : queue.WaitReason.Length > 0 ? new QueueStatus("late", "late", UserText.WithoutCommand(queue.WaitReason))
             : quiet;
     }

@@ -5,6 +5,11 @@ namespace Sched.Dashboard;
 /// <summary>A worker's status message.</summary>
 internal static class WorkerStatus
 {
+    /// <summary>
+    /// The slots to show. A worker that is stopping or disconnected offers none, but its handlers still occupy some.
+    /// </summary>
+    public static int SlotsOf(Worker worker) => Math.Max(worker.Slots, worker.Running);
+
     /// <summary>The message; empty if the worker is healthy.</summary>
     public static string TextOf(Worker worker, Clock clock) => worker switch
     {

@@ -18,6 +18,7 @@ IClassFixture<Browser>
         "/", "/jobs", "/jobs?state=dead", "/schedules", "/queues", "/workers", "/nodes", "/access", "/edit",
         "/search?q=hostile",
         $"/queues/{Uri.EscapeDataString(Hostile)}", $"/schedules/{Uri.EscapeDataString(Hostile)}", "/jobs/hostile",
+        $"/search?q={Uri.EscapeDataString(Hostile)}",
     ];
 
     [Theory]
@@ -173,6 +174,7 @@ IClassFixture<Browser>
                 Id = "hostile",
                 Type = Hostile,
                 Queue = Hostile,
+                Key = Hostile,
                 Payload = "<script>alert(1)</script>"u8.ToArray(),
             },
             Stop);

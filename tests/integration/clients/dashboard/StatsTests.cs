@@ -13,15 +13,16 @@ public sealed class StatsTests(DashboardNode node) : IClassFixture<DashboardNode
 {
     private const int Jobs = 300;
     private const int JobsPerSecond = 100;
+    private const string Space = "tenants";
 
     private static readonly (string Path, string Stats, Func<QueueInfo, long> Of)[] Shown =
     [
-        ("/", @"Waiting for a worker ([\d,]+)", static queue => queue.Ready),
+        ("/", @"Ready jobs ([\d,]+)", static queue => queue.Ready),
         ("/", @"([\d,]+) in the last day", static queue => queue.Total.Started),
         ("/", @"drained ([\d,]+)", static queue => queue.Ready),
         ("/queues", @"drained .*? ([\d,]+) oldest", static queue => queue.Ready),
         ("/queues/drained", @"Ready ([\d,]+)", static queue => queue.Ready),
-        ("/queues/drained", @"([\d,]+) jobs? ha(?:s|ve) failed", static queue => queue.Failed),
+        ("/queues/drained", @"([\d,]+) dead job", static queue => queue.Dead),
         ("/jobs", @"([\d,]+) jobs? ha(?:s|ve) failed", static queue => queue.Failed),
     ];
 
@@ -64,6 +65,66 @@ public sealed class StatsTests(DashboardNode node) : IClassFixture<DashboardNode
         await stop.CancelAsync();
         await working;
     }
+
+    [Fact]
+    public async Task Slots_keys_and_failures_match_the_API_with_slow_handlers_and_prefetch()
+    {
+        // Use a namespace of its own, because the overview sums up all queues.
+        await new V1.QueueService.QueueServiceClient(node.Client.Invoker)
+            .PutNamespaceAsync(new() { Name = Space }, cancellationToken: Stop);
+        var client = node.Client.InNamespace(Space);
+        var limits = new QueueLimits { KeyRate = new RateLimit { Count = 1, Period = TimeSpan.FromHours(1) } };
+        await client.Admin.PutQueueAsync("sync", new QueuePolicy { Limits = limits }, Stop);
+        await client.SubmitManyAsync(
+            [
+                .. Enumerable.Repeat(new JobRequest { Type = "quick", Queue = "sync", Key = "acme" }, 6),
+                .. Enumerable.Repeat(new JobRequest { Type = "dead", Queue = "import" }, 3),
+                .. Enumerable.Repeat(new JobRequest { Type = "retry", Queue = "import" }, 2),
+                .. Enumerable.Repeat(new JobRequest { Type = "quick", Queue = "import" }, 300),
+            ],
+            Stop);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(Stop);
+        var finish = new TaskCompletionSource();
+        var options = new JobWorkerOptions
+        {
+            Endpoints = [node.Endpoint], Namespace = Space, Queues = ["import", "sync"], Slots = 4,
+        };
+        var working = new JobWorker(options, async (job, _) =>
+        {
+            await (job.Type == "slow" ? finish.Task : Task.CompletedTask);
+            return job.Type == "dead" ? JobResult.Fail("broken")
+                : job.Type == "retry" ? JobResult.Retry(TimeSpan.FromHours(1), "busy")
+                : JobResult.Success();
+        }).RunAsync(stop.Token);
+        await Raft.Eventually.HoldsAsync(
+            async () => await ImportAsync() is { Succeeded: 300, Dead: 3, Retrying: 2 }, "the quick jobs have run");
+        await Raft.Eventually.HoldsAsync(
+            async () => (await node.AskAsync(HttpMethod.Get, $"/workers?namespace={Space}"))
+                .Html.Contains(">3 dead<", StringComparison.Ordinal),
+            "the menu counts only the dead jobs");
+
+        // The quick jobs have widened the prefetch window. The worker prefetches the slow jobs, and then releases them.
+        await client.SubmitManyAsync(
+            [.. Enumerable.Repeat(new JobRequest { Type = "slow", Queue = "import", Key = "globex" }, 400)], Stop);
+        await Raft.Eventually.HoldsAsync(async () => (await ImportAsync()).Running == 4, "all slots are in use");
+        Assert.Matches(@"Running 4 of 4 slots.* globex \d+ 4 ", await TextAsync("/queues/import"));
+        Assert.Matches("Slots in use 4 of 4 ", await TextAsync("/"));
+        await Raft.Eventually.HoldsAsync(
+            async () => await ImportAsync() is { Ready: 396, Running: 4 }, "the prefetched jobs are released");
+
+        Assert.Matches("3 dead jobs.* 2 retrying jobs.* globex 396 4 ", await TextAsync("/queues/import"));
+        Assert.Matches(@"Ready jobs 401 5 held back.* import 396 4 2 3 ", await TextAsync("/"));
+        Assert.Matches("'acme'.* 1 in 1h per key.* acme 5 0 .* rate limit", await TextAsync("/queues/sync"));
+        Assert.Matches("sync 5 0 .* rate limit", await TextAsync("/search", "&q=acme"));
+        finish.SetResult();
+        await stop.CancelAsync();
+        await working;
+
+        async Task<QueueInfo> ImportAsync() => (await client.Admin.FindQueuesAsync("import", Stop)).Single();
+    }
+
+    private async Task<string> TextAsync(string path, string query = "") =>
+        DashboardNode.TextOf(await node.ReadAsync($"{path}?namespace={Space}&read={_reads++}{query}"));
 
     private async Task CheckAsync((string Path, string Stats, Func<QueueInfo, long> Of) shown)
     {
