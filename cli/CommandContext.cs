@@ -69,6 +69,8 @@ internal sealed class CommandContext : IDisposable
 
     public ClusterService.ClusterServiceClient Cluster => new(Client.Invoker);
 
+    public JobService.JobServiceClient Jobs => new(Client.Invoker);
+
     public QueueService.QueueServiceClient Queues => new(Client.Invoker);
 
     public ScheduleService.ScheduleServiceClient Schedules => new(Client.Invoker);

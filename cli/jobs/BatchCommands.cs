@@ -53,7 +53,7 @@ internal static class BatchCommands
         {
             Description = "Wait until the batch finishes. Exits with 10 if it has failed, and 11 if it was cancelled.",
         };
-        var command = new Command("get", "Shows a batch and its job counts by state.") { name, wait };
+        var command = new Command("get", "Shows a batch's job counts, rate and estimated end.") { name, wait };
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             // Unlike a wait, this request fails if the cluster is unreachable.
@@ -125,11 +125,16 @@ internal static class BatchCommands
             [
                 ("name", batch.Name),
                 ("state", StateOf(batch)),
+                ("queue", batch.Queue),
                 ("jobs", Number(batch.Jobs)),
                 ("unfinished", Number(batch.Unfinished)),
                 .. batch.Finished.OrderBy(static ended => ended.Key).Select(
                     static ended => (JsonFields.Word(ended.Key).ToLowerInvariant(), Number(ended.Value))),
                 ("rejected", batch.Rejected > 0 ? Number(batch.Rejected) : ""),
+                ("rate", batch is { JobsPerSecond: { } rate, RateWindow: { } window }
+                    ? FormattableString.Invariant($"{rate:0.###}/s over the last {TimeText.Show(window)}")
+                    : ""),
+                ("estimated end", TimeText.Show(batch.EstimatedFinishAt)),
                 ("waits for", batch.WaitReason),
                 ("opened by", batch.OpenedBy),
                 ("opened", TimeText.Show(batch.OpenedAt)),

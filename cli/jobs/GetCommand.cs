@@ -23,7 +23,7 @@ internal static class GetCommand
             HelpName = "N",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var command = new Command("get", "Shows a job in any state.") { id, wait, timeout, attempts };
+        var command = new Command("get", "Shows a job in any state, and its chain.") { id, wait, timeout, attempts };
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var limit = parsed.GetValue(timeout);
@@ -37,7 +37,7 @@ internal static class GetCommand
             return parsed.GetValue(wait)
                 ? await WaitAsync(context, job, limit, attemptsMax, stop)
                 : Show(context, await context.CallAsync(
-                    client => GetAsync(client, job, parsed.GetResult(attempts) is not null, stop)));
+                    _ => GetAsync(context, job, parsed.GetResult(attempts) is not null, stop)));
         });
         return command;
     }
@@ -60,17 +60,18 @@ internal static class GetCommand
     }
 
     private static async Task<JobInfo> GetAsync(
-        SchedClient client, string id, bool withAttempts, CancellationToken stop)
+        CommandContext context, string id, bool withAttempts, CancellationToken stop)
     {
-        var job = await client.GetAsync(id, stop);
+        var request = new V1.GetJobRequest { Namespace = context.Namespace, Id = id, WithChain = true };
+        var job = await context.Jobs.GetJobAsync(request, cancellationToken: stop);
         if (!withAttempts)
         {
-            return job;
+            return new JobInfo(job);
         }
 
-        var message = job.Proto.Clone();
+        var message = job.Clone();
         message.History.Clear();
-        await foreach (var attempt in client.ListAttemptsAsync(id, stop))
+        await foreach (var attempt in context.Client.ListAttemptsAsync(id, stop))
         {
             message.History.Add(attempt.Proto);
         }

@@ -11,6 +11,11 @@ internal static class JobOutput
         new("LEASED"), new("TOOK"), new("OUTCOME"), new("WORKER", MayBeCut: true), new("ERROR", MayBeCut: true),
     ];
 
+    private static readonly Column[] ChainColumns =
+    [
+        new("CHAIN STEP", MayBeCut: true), new("STATE"), new("FINISHED"), new("ID"), new("ERROR", MayBeCut: true),
+    ];
+
     public static void Describe(Printer printer, JobInfo job)
     {
         DescribeJob(printer, job);
@@ -26,12 +31,34 @@ internal static class JobOutput
                 ErrorText.Headline(attempt.Error),
             }));
         }
+
+        if (job.Proto.Chain is { } chain)
+        {
+            DescribeChain(printer, chain);
+        }
     }
 
     public static string Show(JobState state) => JsonFields.Word(state);
 
     public static string Show(JobProgress? progress) =>
         progress is null ? "" : $"{progress.Percent} % {progress.Note}".TrimEnd();
+
+    private static void DescribeChain(Printer printer, V1.JobChain chain)
+    {
+        printer.Gap();
+        printer.Rows(ChainColumns, chain.Steps.Select(static step => new[]
+        {
+            step.OnDead ? $"{step.Type} (on dead)" : step.Type,
+            step.Status == V1.ChainStepStatus.Submitted ? Show((JobState)step.State) : JsonFields.Word(step.Status),
+            TimeText.Show(step.FinishedAt?.ToDateTimeOffset()),
+            step.Id,
+            step.Error,
+        }));
+        if (chain.Truncated)
+        {
+            printer.Hint($"Only the first {Count(chain.Steps.Count, "step")} of the chain are shown.");
+        }
+    }
 
     private static void DescribeJob(Printer printer, JobInfo job) => printer.Facts(
         ("id", job.Id),

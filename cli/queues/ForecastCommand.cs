@@ -117,7 +117,7 @@ internal static class ForecastCommand
             context.Printer.Rows(RunColumns, night.Runs.Select(static run => new[]
             {
                 TimeText.Minute(run.Due.ToDateTimeOffset()),
-                run.Schedule,
+                run.Group is { } group ? $"{group.Type} ({Count(group.Schedules, "schedule")})" : run.Schedule,
                 run.Start is { } start ? TimeText.Minute(start.ToDateTimeOffset()) : "never",
                 run is { Start: { } first, End: { } end }
                     ? TimeText.Show(end.ToDateTimeOffset() - first.ToDateTimeOffset())

@@ -31,7 +31,7 @@ internal static class HealthCommand
 
             context.Printer.Rows(Columns, weeks.Schedules.Select(static schedule => new[]
             {
-                schedule.Name,
+                schedule.SimilarCount == 0 ? schedule.Name : $"{schedule.Name} and {Count(schedule.SimilarCount)} more",
                 Number(schedule.Days.Count(static day => day.Worst == WorstOutcome.Succeeded)),
                 Number(schedule.Days.Count(static day => day.Worst > WorstOutcome.Succeeded)),
                 schedule.FailingSince is { } since ? TimeText.Minute(since.ToDateTimeOffset()) : "",

@@ -16,6 +16,7 @@ internal static class ScheduleCommands
         PutScheduleCommand.New(globals, environment),
         PutScheduleCommand.NewUpdate(globals, environment),
         NewList(globals, environment),
+        GroupsCommand.New(globals, environment),
         NewGet(globals, environment),
         CheckCommand.New(globals, environment),
         RunsCommand.New(globals, environment),

@@ -24,6 +24,8 @@ public sealed class Links(string root, string space, string home)
 
     public string Queues => To("/queues");
 
+    public string Batches => To("/batches");
+
     public string Schedules => To("/schedules");
 
     public string ScheduleHealth => To("/schedule-health");
@@ -39,8 +41,14 @@ public sealed class Links(string root, string space, string home)
 
     public string Job(string id) => To($"/jobs/{Escape(id)}");
 
+    public string Batch(string name) => To($"/batches/{Escape(name)}");
+
     /// <summary>The URL of the page that compares a failed job with the last successful job.</summary>
     public string Compare(string id) => To($"/compare/{Escape(id)}");
+
+    /// <summary>The list of the schedules of one job type, or only of those with a status such as "dead".</summary>
+    public string SchedulesOfType(string type, string status = "") =>
+        To("/schedules", ("type", type), ("with", status));
 
     public string Schedule(string name) => To($"/schedules/{Escape(name)}");
 
@@ -58,7 +66,7 @@ public sealed class Links(string root, string space, string home)
         V1.AlertSubject.Schedule => Schedule(alert.Object),
         V1.AlertSubject.JobType => Jobs(("type", alert.Object)),
         V1.AlertSubject.Worker => Workers,
-        V1.AlertSubject.Batch => Jobs(("batch", alert.Object)),
+        V1.AlertSubject.Batch => Batch(alert.Object),
         V1.AlertSubject.Job => Job(alert.Object),
         V1.AlertSubject.Namespace => Queues,
         _ => Nodes,

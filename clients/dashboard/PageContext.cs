@@ -82,6 +82,9 @@ public sealed record PageContext
     /// </summary>
     public bool May(Role role) => !IsOld && Snapshot.Token.May(role, SpaceName);
 
+    /// <summary>Links jobs to their traces; null for no links.</summary>
+    public TraceLinkTemplate? TraceLink { get; init; }
+
     /// <summary>The error that prevented the page from rendering; null if there is none.</summary>
     public SchedException? Rejection { get; init; }
 

@@ -26,6 +26,9 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
     /// </summary>
     public Func<HttpContext, Task>? LogIn { get; init; }
 
+    /// <summary>Links jobs to their traces; null for no links.</summary>
+    public TraceLinkTemplate? TraceLink { get; init; }
+
     /// <summary>Maps the pages and their static files.</summary>
     /// <param name="routes">The route builder.</param>
     /// <param name="at">The dashboard's base path, such as <c>/jobs</c>; empty for the root.</param>
@@ -38,6 +41,8 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
         page.Show<Jobs>("/jobs");
         page.Show<JobDetails>("/jobs/{**id}");
         page.Show<Compare>("/compare/{**id}");
+        page.Show<Batches>("/batches");
+        page.Show<BatchDetails>("/batches/{**name}");
         page.Show<Schedules>("/schedules");
         page.Show<ScheduleDetails>("/schedules/{**name}");
         page.Show<HealthPage>("/schedule-health");
@@ -51,6 +56,7 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
         page.Show<Search>("/search");
         page.Change("/jobs", JobCommands.OfListAsync);
         page.Change("/jobs/{**id}", JobCommands.OfOneAsync);
+        page.Change("/batches/{**name}", BatchCommands.OfOneAsync);
         page.Change("/schedules", ScheduleCommands.OfListAsync);
         page.Change("/schedules/{**name}", ScheduleCommands.OfOneAsync);
         page.Change("/edit/{**name}", ScheduleCommands.SaveAsync);
@@ -113,7 +119,10 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
             return null;
         }
 
-        return new PageContext(viewer!, snapshot, DashboardRequest.Read(context, at), time.GetUtcNow());
+        return new PageContext(viewer!, snapshot, DashboardRequest.Read(context, at), time.GetUtcNow())
+        {
+            TraceLink = TraceLink,
+        };
     }
 
     private sealed class Routes(SchedDashboard page, RouteGroupBuilder routes, string at)

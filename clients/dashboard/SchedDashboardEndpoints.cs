@@ -20,10 +20,12 @@ public static class SchedDashboardEndpoints
     /// <param name="client">
     /// The client that the dashboard uses. Default: the <see cref="SchedClient"/> from dependency injection.
     /// </param>
+    /// <param name="options">The dashboard's options.</param>
     /// <returns>A builder whose conventions apply to all of the dashboard's endpoints.</returns>
     /// <exception cref="InvalidOperationException">
     /// <paramref name="client"/> is null, and no <see cref="SchedClient"/> is registered.
     /// </exception>
+    /// <exception cref="ArgumentException"><see cref="SchedDashboardOptions.TraceLink"/> is invalid.</exception>
     /// <example>
     /// <code>
     /// builder.Services.AddAuthorizationBuilder().AddPolicy("ops", policy =&gt; policy.RequireRole("operator"));
@@ -34,7 +36,7 @@ public static class SchedDashboardEndpoints
     /// </code>
     /// </example>
     public static IEndpointConventionBuilder MapSched(
-        this IEndpointRouteBuilder routes, string at, SchedClient? client = null)
+        this IEndpointRouteBuilder routes, string at, SchedClient? client = null, SchedDashboardOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(routes);
         ArgumentNullException.ThrowIfNull(at);
@@ -44,7 +46,13 @@ public static class SchedDashboardEndpoints
             context =>
                 new Viewer(client.OnBehalfOf(context.User.Identity?.Name ?? "dashboard", allowStaleReads: true), ""),
             services.GetService<TimeProvider>() ?? TimeProvider.System,
-            services.GetRequiredService<ILoggerFactory>());
+            services.GetRequiredService<ILoggerFactory>())
+        {
+            TraceLink = options?.TraceLink is { Length: > 0 } link
+                ? TraceLinkTemplate.Parse(link) ?? throw new ArgumentException(
+                    $"TraceLink: '{link}' is not {TraceLinkTemplate.Form}.", nameof(options))
+                : null,
+        };
         IEndpointConventionBuilder all = page.Map(routes, at.TrimEnd('/'));
         all.Add(static endpoint =>
         {

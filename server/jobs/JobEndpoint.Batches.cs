@@ -14,6 +14,8 @@ internal sealed partial class JobEndpoint
     // the batch's job IDs.
     private const int BatchNameCharsMax = 100;
 
+    private readonly BatchRates _batchRates = new();
+
     public override Task<Batch> OpenBatch(OpenBatchRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
@@ -70,7 +72,8 @@ internal sealed partial class JobEndpoint
 
             var space = RequestDefaults.Namespace(request.Namespace);
             await node.Runtime.BarrierAsync(context.CancellationToken);
-            return await ReadBatchAsync(space, request.Name, context);
+            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
+            return WithRate(await FindBatchAsync(space, request.Name, Caller.Of(context), isRead: true), space, epoch);
         });
 
     public override Task<ListBatchesResponse> ListBatches(ListBatchesRequest request, ServerCallContext context) =>
@@ -92,7 +95,7 @@ internal sealed partial class JobEndpoint
                 Batches =
                 {
                     found.Where((_, i) => !caller.IsOwnOnly || (records[i].Seq > 0 && caller.Sees(in records[i])))
-                        .Select(batch => MessageOf(batch, space, epoch)),
+                        .Select(batch => WithRate(batch, space, epoch)),
                 },
                 NextPageToken = found.Count < size ? "" : new SearchCursor(0, found[^1].Number).ToToken(),
             };
@@ -210,11 +213,19 @@ internal sealed partial class JobEndpoint
             : throw ApiErrors.Of(ResultCode.BatchNotFound, name)!.ToException();
     }
 
+    private Batch WithRate(BatchView batch, string space, long epochUnixMs)
+    {
+        var message = MessageOf(batch, space, epochUnixMs);
+        message.Rate = _batchRates.Of(batch, node.Runtime.NowMs, epochUnixMs);
+        return message;
+    }
+
     private static Batch MessageOf(BatchView batch, string space, long epochUnixMs) => new()
     {
         Namespace = space,
         Name = batch.Name,
         State = (BatchState)batch.Stage,
+        Queue = batch.FirstQueue,
         Jobs = batch.Members,
         Unfinished = batch.Live,
         Finished =

@@ -21,8 +21,17 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         node.Scheduler.RunAsync(() => SubmitManyAsync(request, context));
 
     public override Task<Job> GetJob(GetJobRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(
-            () => request.Wait is null ? GetAsync(request, context) : WaitForJobAsync(request, context));
+        node.Scheduler.RunAsync(async () =>
+        {
+            var job = await (request.Wait is null ? GetAsync(request, context) : WaitForJobAsync(request, context));
+            if (request.WithChain)
+            {
+                var messages = new JobMapper(await node.EpochUnixMsAsync(context.CancellationToken), job.Namespace);
+                job.Chain = await new ChainReader(node, _lookup, messages).ReadAsync(request.Id);
+            }
+
+            return job;
+        });
 
     public override Task<ListJobsResponse> ListJobs(ListJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => ListAsync(request, context));

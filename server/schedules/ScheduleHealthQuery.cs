@@ -28,11 +28,15 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
     private const int FailsNow = 1_000_000;
     private const int BadDay = 1_000;
 
+    // For each schedule group, the least healthy of its failing schedules and of its other schedules.
+    private readonly Dictionary<(string Type, bool IsFailing), (ScheduleView View, int Rank, int Count)> _grouped = [];
+
     public async Task<ScheduleHealthReport> FindAsync(string space, long epochUnixMs)
     {
-        var weeks = new ScheduleHealthReport();
+        var groups = await lookup.Grouper.ReadAsync(space, epochUnixMs);
+        var weeks = new ScheduleHealthReport { Partial = groups.Summary.Partial };
         var worst = new List<(ScheduleDay[] Days, ScheduleView View)>();
-        foreach (var view in await FindCandidatesAsync(space, weeks))
+        foreach (var view in await FindCandidatesAsync(space, groups, weeks))
         {
             worst.Add(([.. await lookup.ListDaysAsync(view, Days)], view));
         }
@@ -50,6 +54,12 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
                     Name = Encoding.UTF8.GetString(record.Id.Span),
                     Days = { days.Select(ScheduleMapper.Of) },
                 };
+                if (groups.Types.TryGetValue(view.Revision, out var type)
+                    && _grouped[(type, view.HasLastRunFailed)].Count is > 1 and var count)
+                {
+                    (row.Type, row.SimilarCount) = (type, count - 1);
+                }
+
                 await AddFailureAsync(row, view, space, epochUnixMs);
                 weeks.Schedules.Add(row);
             }
@@ -58,7 +68,8 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
         return weeks;
     }
 
-    private async Task<IEnumerable<ScheduleView>> FindCandidatesAsync(string space, ScheduleHealthReport weeks)
+    private async Task<IEnumerable<ScheduleView>> FindCandidatesAsync(
+        string space, ScheduleGroups groups, ScheduleHealthReport weeks)
     {
         var worst = new PriorityQueue<ScheduleView, int>();
         var place = 0;
@@ -77,6 +88,13 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
             {
                 weeks.Total++;
                 weeks.Failed += last.Any(IsBad) ? 1 : 0;
+                if (groups.Types.TryGetValue(view.Revision, out var type))
+                {
+                    // A schedule that has not run has nothing to show for its group.
+                    AddToGroup(type, view, last.Count == 0 && !view.HasLastRunFailed ? -1 : RankOf(view, last));
+                    continue;
+                }
+
                 worst.Enqueue(view, RankOf(view, last));
                 if (worst.Count > ReadMax)
                 {
@@ -88,7 +106,16 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
         }
         while (place != 0);
 
-        return worst.UnorderedItems.Select(static each => each.Element);
+        return _grouped.Values.Select(static each => each.View)
+            .Concat(worst.UnorderedItems.Select(static each => each.Element));
+    }
+
+    private void AddToGroup(string type, ScheduleView view, int rank)
+    {
+        var key = (type, view.HasLastRunFailed);
+        _grouped[key] = _grouped.TryGetValue(key, out var worst) && worst.Rank >= rank
+            ? worst with { Count = worst.Count + 1 }
+            : (view, rank, worst.Count + 1);
     }
 
     private static int RankOf(ScheduleView view, IReadOnlyList<ScheduleDay> days) =>

@@ -22,6 +22,8 @@ internal sealed class ScheduleLookup(Replica node)
     private const int SchedulesPerStep = 16;
     private const int PageBytesMax = 1 << 20;
 
+    public ScheduleGrouper Grouper { get; } = new(node);
+
     /// <summary>Returns null when there is no such schedule.</summary>
     public ScheduleView? Look(string space, string name) => node.Host.Read(engine =>
         engine.Schedules.Find(RequestDefaults.NumberOf(engine, space), Encoding.UTF8.GetBytes(name)));
@@ -148,10 +150,16 @@ internal sealed class ScheduleLookup(Replica node)
             var listedMax = Math.Min(pageSize - page.Schedules.Count, SchedulesPerStep);
             next = node.Host.Read(engine => engine.Schedules.List(
                 RequestDefaults.NumberOf(engine, space), query.State, next, PlacesPerStep, views, listedMax));
+            read += views.Count;
+            if (query.HasTypes)
+            {
+                var types = await Grouper.TypesOfAsync(views);
+                views = [.. views.Where((_, i) => query.MatchesType(types[i]))];
+            }
+
             var schedules = views.Count == 0 ? [] : await ReadAsync(views, query, messages);
             page.Schedules.Add(schedules);
             bytes += schedules.Sum(static schedule => schedule.CalculateSize());
-            read += views.Count;
             await Task.Yield();
         }
         while (next != 0 && next - from < PlacesMax && read < ReadTogetherMax

@@ -11,10 +11,16 @@ internal sealed class ScheduleQuery
 {
     private readonly MapField<string, string> _labels;
     private readonly string _contains;
+    private readonly string _type;
+    private readonly HashSet<string> _excludedTypes;
 
     public ScheduleQuery(ListSchedulesRequest request)
     {
-        ApiErrors.ThrowIf(FieldValidator.Key("contains", request.Contains));
+        var excluded = request.ExcludeTypes;
+        ApiErrors.ThrowIf(FieldValidator.Key("contains", request.Contains) | FieldValidator.Key("type", request.Type)
+            | (excluded.Count <= ScheduleGrouper.GroupsMax ? null : ApiErrors.InvalidField(
+                "exclude_types", $"it has {excluded.Count} types; the limit is {ScheduleGrouper.GroupsMax}.")));
+        (_type, _excludedTypes) = (request.Type, [.. excluded]);
         (_labels, _contains) = (request.Labels, request.Contains);
         State = (request.Late ? ScheduleFilter.Late : ScheduleFilter.All)
             | (request.Failed ? ScheduleFilter.Failed : ScheduleFilter.All);
@@ -27,6 +33,11 @@ internal sealed class ScheduleQuery
 
     /// <summary>Whether a schedule is visible to the caller.</summary>
     public required Func<JobRecord, bool> Sees { get; init; }
+
+    /// <summary>Whether the filter depends on the job type.</summary>
+    public bool HasTypes => _type.Length > 0 || _excludedTypes.Count > 0;
+
+    public bool MatchesType(string type) => (_type.Length == 0 || type == _type) && !_excludedTypes.Contains(type);
 
     /// <param name="revision">The schedule's current revision record.</param>
     public bool Matches(in JobRecord revision)

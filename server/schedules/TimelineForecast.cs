@@ -9,9 +9,10 @@ namespace Sched.Server.Schedules;
 /// <summary>Finds the past and predicted runs of a namespace's schedules in a time window, such as a night.</summary>
 /// <param name="node">The leader.</param>
 /// <param name="space">The namespace.</param>
+/// <param name="groups">The namespace's schedule groups.</param>
 /// <param name="fromMs">The start of the window, in cluster milliseconds.</param>
 /// <param name="toMs">The end of the window, exclusive.</param>
-internal sealed class TimelineForecast(Replica node, string space, long fromMs, long toMs)
+internal sealed class TimelineForecast(Replica node, string space, ScheduleGroups groups, long fromMs, long toMs)
 {
     /// <summary>The shortest run or wait that counts as significant on the timeline.</summary>
     public const long LongMs = 60_000;
@@ -77,6 +78,7 @@ internal sealed class TimelineForecast(Replica node, string space, long fromMs, 
             var runMs = view.UsualRunMs > 0 ? view.UsualRunMs : queue.RunMs;
             var schedule = new TimelineSchedule(view.Revision, view.Queue, runMs)
             {
+                Group = groups.Types.GetValueOrDefault(view.Revision),
                 IsPaused = view.IsPaused,
                 Reason = view.IsPaused ? Paused("it", view.Note) : queue.Reason,
             };

@@ -16,6 +16,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
 
     private const long Wrong = 1L << 50;
     private const long Waits = 1L << 45;
+    private const long Grouped = 1L << 40;
 
     public async Task<ScheduleTimeline> OfAsync(List<TimelineRun> runs)
     {
@@ -37,33 +38,58 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
     }
 
     /// <summary>
-    /// Collapses runs that are blocked for the same reason into one row. Also collapses each schedule's short, healthy
-    /// runs into one row, which shows the next upcoming run if there is one.
+    /// Collapses into one row: runs that are blocked for the same reason, a schedule group's runs with the same
+    /// outcome, and any other schedule's short, healthy runs. The row shows the longest wait, or else the next run.
     /// </summary>
     private IEnumerable<TimelineRun> Join(List<TimelineRun> runs)
     {
-        var stuck = runs.Where(static run => run.StartMs is null).GroupBy(static run =>
-            run.IsSkipped || run.Schedule.IsPaused ? $"{run.Schedule.Revision}" : run.Schedule.Reason);
-        var started = runs.Where(static run => run.StartMs is not null).ToLookup(IsShort);
-        foreach (var alike in stuck.Concat(started[true].GroupBy(static run => $"{run.Schedule.Revision}")))
+        foreach (var alike in runs.Index().GroupBy(each => RowOf(each.Item, each.Index), static each => each.Item))
         {
-            var first = alike.OrderBy(run => run.EndMs < nowMs).ThenBy(static run => run.DueMs).First();
+            var first = alike.MinBy(run =>
+                (IsDelayed(run) ? -run.WaitMs : 0, run.State != RunState.None || run.EndMs < nowMs, run.DueMs))!;
             first.Alike = alike.Count() - 1;
+            first.Group = GroupOf(alike);
             yield return first;
-        }
-
-        foreach (var run in started[false])
-        {
-            yield return run;
         }
     }
 
-    private static bool IsShort(TimelineRun run) => RankOf(run) < TimelineForecast.LongMs;
+    // Runs with equal results share a row.
+    private (string Kind, string Name, long Number) RowOf(TimelineRun run, int index) => run switch
+    {
+        { StartMs: null, IsSkipped: false, Schedule.IsPaused: false } => ("blocked", run.Schedule.Reason, 0),
+        { StartMs: null, Schedule.Group: { } type } => (run.IsSkipped ? "skipped" : "paused", type, 0),
+        { StartMs: null } => ("stopped", "", run.Schedule.Revision),
+        { Schedule.Group: { } type } when IsWrong(run) => (run.State == RunState.Expired ? "expired" : "dead", type, 0),
+        { Schedule.Group: { } type } when IsDelayed(run) => (run.StartMs > nowMs ? "will wait" : "waited", type, 0),
+        { Schedule.Group: { } type } => ("healthy", type, 0),
+        _ => RankOf(run) < TimelineForecast.LongMs ? ("short", "", run.Schedule.Revision) : ("single", "", index),
+    };
+
+    private TimelineGroup? GroupOf(IEnumerable<TimelineRun> runs)
+    {
+        var type = runs.First().Schedule.Group;
+        var schedules = type is not null && runs.All(run => run.Schedule.Group == type)
+            ? runs.DistinctBy(static run => run.Schedule.Revision).Count()
+            : 0;
+        return schedules < 2 ? null : new TimelineGroup
+        {
+            Type = type,
+            Schedules = schedules,
+            FirstDue = Times.ToTimestamp(epochUnixMs, runs.Min(static run => run.DueMs)),
+            LastDue = Times.ToTimestamp(epochUnixMs, runs.Max(static run => run.DueMs)),
+        };
+    }
+
+    private static bool IsWrong(TimelineRun run) =>
+        run.StartMs is null || run.State is RunState.Dead or RunState.Unknown or RunState.Expired;
+
+    private static bool IsDelayed(TimelineRun run) => run.WaitMs >= TimelineForecast.LongMs;
 
     private static long RankOf(TimelineRun run) =>
-        run.StartMs is null || run.State is RunState.Dead or RunState.Unknown or RunState.Expired ? Wrong
-        : run.WaitMs >= TimelineForecast.LongMs ? Waits + run.WaitMs
-        : run.EndMs - run.StartMs.Value;
+        IsWrong(run) ? Wrong
+        : IsDelayed(run) ? Waits + run.WaitMs
+        : run.Group is not null ? Grouped + run.Alike
+        : run.EndMs - run.StartMs!.Value;
 
     /// <summary>
     /// Finds the run that delayed the given run: the last to finish on the same worker or queue while the given run was
@@ -100,22 +126,25 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
             JobId = run.Job == 0 ? "" : JobIds.FromSeq(run.Job).ToString(),
             State = (JobState)run.State,
             SimilarCount = run.Alike,
+            Group = run.Group,
             Text = TextOf(run, names[run.Schedule.Revision], before),
         };
     }
 
     private string TextOf(TimelineRun run, string name, string before)
     {
+        var subject = run.Group is { } group ? $"{NumberText.Count(1 + run.Alike)} runs of {group.Type}"
+            : run.Alike > 0 ? $"{name} and {NumberText.Count(run.Alike, "more run")}"
+            : name;
         if (run.StartMs is null)
         {
-            var others = run.Alike == 0 ? "" : $" and {NumberText.Count(run.Alike, "more run")}";
-            return $"{name}{others} will not start: {ReasonOf(run)}";
+            return $"{subject} will not start: {ReasonOf(run)}";
         }
 
-        if (run.WaitMs < TimelineForecast.LongMs)
+        if (!IsDelayed(run) || (IsWrong(run) && run.Alike > 0))
         {
-            return run.State is RunState.Dead or RunState.Unknown ? $"{name} failed."
-                : run.State == RunState.Expired ? $"{name} could not start in time."
+            return run.State is RunState.Dead or RunState.Unknown ? $"{subject} failed."
+                : run.State == RunState.Expired ? $"{subject} could not start in time."
                 : "";
         }
 
@@ -123,11 +152,15 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         var wait = minutes < 120
             ? NumberText.Count(minutes, "minute")
             : DurationFormat.Short(TimeSpan.FromMinutes(minutes));
-        return $"{name} {(run.StartMs > nowMs ? "will wait" : "waited")} {wait}"
-            + (before.Length == 0 ? "." : $" for {before}.");
+        var verb = run.StartMs > nowMs ? "will wait" : "waited";
+        return run.Alike > 0
+            ? $"{subject} {verb} up to {wait}."
+            : $"{subject} {verb} {wait}{(before.Length == 0 ? "" : $" for {before}")}.";
     }
 
-    private string ReasonOf(TimelineRun run) => run.Schedule.Reason.Length > 0 ? $"{run.Schedule.Reason.TrimEnd('.')}."
+    private string ReasonOf(TimelineRun run) =>
+        run is { Group: not null, Schedule.IsPaused: true } ? "their schedules are paused."
+        : run.Schedule.Reason.Length > 0 ? $"{run.Schedule.Reason.TrimEnd('.')}."
         : run.IsSkipped ? "the previous run is still active."
         : run.Alike > 0 ? "No worker is serving their queues."
         : WaitReasons.NoWorker(QueueOf(run));

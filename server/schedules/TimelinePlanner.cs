@@ -8,6 +8,9 @@ namespace Sched.Server.Schedules;
 /// <param name="RunMs">How long a run usually takes.</param>
 internal sealed record TimelineSchedule(long Revision, uint Queue, long RunMs)
 {
+    /// <summary>The job type of the schedule's group; null if it is not in a group.</summary>
+    public string? Group { get; init; }
+
     /// <summary>Why the schedule will not start runs; empty if it will.</summary>
     public string Reason { get; init; } = "";
 
@@ -48,6 +51,9 @@ internal sealed record TimelineRun(TimelineSchedule Schedule, long DueMs)
 
     /// <summary>The number of similar runs collapsed into this run.</summary>
     public int Alike { get; set; }
+
+    /// <summary>Describes the collapsed runs if they are of several schedules of one group; otherwise null.</summary>
+    public V1.TimelineGroup? Group { get; set; }
 
     public long WaitMs => (StartMs ?? DueMs) - DueMs;
 }

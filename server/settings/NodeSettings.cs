@@ -81,6 +81,9 @@ internal sealed record NodeSettings
     /// <summary>Whether to request client certificates, which can be used in place of API tokens.</summary>
     public bool AsksForCertificates { get; init; }
 
+    /// <summary>Links jobs to their traces in the dashboard; null for no links.</summary>
+    public Dashboard.TraceLinkTemplate? TraceLink { get; init; }
+
     public NodeKeyFiles NodeKeys { get; init; } = new();
     public int ElectionTimeoutLowerMs { get; init; } = 300;
     public int ElectionTimeoutUpperMs { get; init; } = 500;

@@ -208,6 +208,12 @@ internal static class SettingKeys
     /// </summary>
     public const string LogFormat = "log-format";
 
+    /// <summary>
+    /// An <c>http</c> or <c>https</c> URL, such as <c>https://jaeger.example.org/trace/{traceId}</c>. The dashboard
+    /// replaces <c>{traceId}</c> with the trace ID in a job's <c>traceparent</c> header. Set it on all nodes.
+    /// </summary>
+    public const string TraceLink = "trace-link";
+
     // These exist only on the command line.
     public const string Config = "config";
     public const string Dev = "dev";
@@ -246,6 +252,7 @@ internal static class SettingKeys
         new(DiskReserve, "NUMBER", "1024", "Rejects submissions when free disk space is below this, in megabytes."),
         new(LogLevel, "LEVEL", "information", "debug, information, warning or error."),
         new(LogFormat, "FORMAT", "text", "text, or json for one JSON object per line."),
+        new(TraceLink, "URL", null, "The URL template for the dashboard's links from jobs to their traces."),
     ];
 
     /// <summary>Advanced settings. The defaults rarely need changing.</summary>

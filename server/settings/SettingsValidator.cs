@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Sched.Dashboard;
 using Sched.Raft;
 
 namespace Sched.Server.Settings;
@@ -73,6 +74,7 @@ internal sealed class SettingsValidator(RawSettings raw)
             CopyBytesPerSecond = Number(SettingKeys.CopyRate, 1, 10_000) << 20,
             LogLevel = Level(),
             LogFormat = Format(),
+            TraceLink = TraceLink(),
         };
         CheckName(SettingKeys.Name, settings.Name);
         CheckName(SettingKeys.ClusterName, settings.Cluster);
@@ -273,6 +275,18 @@ internal sealed class SettingsValidator(RawSettings raw)
             $"--{SettingKeys.ElectionTimeout}: '{text}' is not LOW-HIGH, such as 300-500. LOW must be 50 to 10,000, "
             + "and HIGH must be above it, up to 20,000.");
         return default;
+    }
+
+    private TraceLinkTemplate? TraceLink()
+    {
+        var text = raw.Get(SettingKeys.TraceLink) ?? "";
+        var template = TraceLinkTemplate.Parse(text);
+        if (template is null && text.Length > 0)
+        {
+            _errors.Add($"--{SettingKeys.TraceLink}: '{text}' is not {TraceLinkTemplate.Form}.");
+        }
+
+        return template;
     }
 
     private LogBounds LogLimits(CheckpointBounds checkpoints)

@@ -20,6 +20,7 @@ internal static class FlashMessage
         ["resume"] = "Resumed: {0}.",
         ["delete"] = "Deleted: {0}.",
         ["save"] = "Saved: {0}.",
+        ["accept"] = "Accepted: {0}. It now counts as succeeded.",
         ["undo"] = "The change was undone.",
         ["requeue"] = "Requeued: {0}.",
         ["cancel"] = "Cancelled: {0}. Running handlers are asked to stop.",

@@ -36,8 +36,11 @@ internal sealed partial class RunHistory
         || _pinnedRecords.TestFromAnyThread(seq) || batches.Index.ContainsFromAnyThread(seq);
 
     /// <summary>Whether the store must keep a job's outcome: the job is dead, or its follow-up is pending.</summary>
-    public bool NeedsOutcome(long seq) =>
-        HasDeadPayload(seq) || _followUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0)).Count > 0;
+    public bool NeedsOutcome(long seq) => HasDeadPayload(seq) || HasPendingFollowUp(seq);
+
+    /// <summary>Whether a finished run has a follow-up that the leader has yet to submit.</summary>
+    public bool HasPendingFollowUp(long seq) =>
+        _followUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0)).Count > 0;
 
     public bool HasDeadPayload(long seq) => seq is > 0 and <= Ticket.SeqMax && _deadPayloads[seq];
 

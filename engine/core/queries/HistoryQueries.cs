@@ -49,6 +49,9 @@ public sealed class HistoryQueries
     /// <summary>Whether the store must keep a job's outcome: the job is dead, or its follow-up is pending.</summary>
     public bool NeedsOutcome(long seq) => _history.NeedsOutcome(seq);
 
+    /// <inheritdoc cref="RunHistory.HasPendingFollowUp"/>
+    public bool HasPendingFollowUp(long seq) => _history.HasPendingFollowUp(seq);
+
     /// <summary>Whether this run is dead, and its payload is kept so that it can run again.</summary>
     public bool HasDeadPayload(long seq) => _history.HasDeadPayload(seq);
 

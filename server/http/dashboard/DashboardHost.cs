@@ -27,7 +27,11 @@ internal static partial class DashboardHost
         var issuer = new OidcLogin(
             self, alerts, authenticator, rules, login, new HttpClient { Timeout = IssuerTimeout },
             new AuthFailureTracker(node.Time, self.Loggers.CreateLogger<OidcLogin>()));
-        page = new SchedDashboard(authenticator.Find, node.Time, self.Loggers) { LogIn = LoginPage.AskAsync };
+        page = new SchedDashboard(authenticator.Find, node.Time, self.Loggers)
+        {
+            LogIn = LoginPage.AskAsync,
+            TraceLink = node.Settings.TraceLink,
+        };
         branch.Use(StandUnderPath).UseRouting().UseEndpoints(routes =>
         {
             login.Map(routes);

@@ -105,7 +105,7 @@ public sealed class SettingsTests
             [
                 "--name", "n 1", "--raft", "nowhere", "--peer", "127.0.0.1:7072", "--member", "n2",
                 "--election-timeout-ms", "300-200", "--log-level", "loud", "--nonsense", "--tls-cert", "a.pem",
-                "--expected-jobs", "many", "--log-format", "xml",
+                "--expected-jobs", "many", "--log-format", "xml", "--trace-link", "ftp://traces/{traceId}",
             ],
             out var faults);
 
@@ -113,7 +113,7 @@ public sealed class SettingsTests
         string[] about =
         [
             "--name", "--data-dir", "--raft", "--member", "--election-timeout-ms", "--log-level", "--nonsense",
-            "--tls-cert", "--expected-jobs", "--log-format",
+            "--tls-cert", "--expected-jobs", "--log-format", "--trace-link",
         ];
         Assert.All(about, name => Assert.Contains(faults, fault => fault.Contains(name, StringComparison.Ordinal)));
         Assert.Equal(about.Length, faults.Count);

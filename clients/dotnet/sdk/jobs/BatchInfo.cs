@@ -74,6 +74,24 @@ public sealed class BatchInfo(V1.Batch message)
 
     /// <summary>When the batch first became done; null until then.</summary>
     public DateTimeOffset? FinishedAt => Messages.ToTime(Proto.FinishedAt);
+
+    /// <summary>The queue of the batch's first job; empty while the batch is empty.</summary>
+    public string Queue => Proto.Queue;
+
+    /// <summary>
+    /// How many jobs finished per second during <see cref="RateWindow"/>. Null if the batch has no unfinished jobs, and
+    /// in the results of waiting and watching.
+    /// </summary>
+    public double? JobsPerSecond => Proto.Rate?.Finished / RateWindow?.TotalSeconds;
+
+    /// <summary>
+    /// The time up to now over which <see cref="JobsPerSecond"/> was measured: about 30 seconds if the batch is read
+    /// often, and otherwise longer.
+    /// </summary>
+    public TimeSpan? RateWindow => Proto.Rate?.Window.ToTimeSpan();
+
+    /// <summary>When the unfinished jobs will have finished at the current rate; null if that is unknown.</summary>
+    public DateTimeOffset? EstimatedFinishAt => Messages.ToTime(Proto.Rate?.EstimatedFinishAt);
 }
 
 /// <summary>The state of a <see cref="BatchInfo"/>.</summary>

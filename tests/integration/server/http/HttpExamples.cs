@@ -60,6 +60,7 @@ internal static class HttpExamples
             """),
         ("GetSchedule", """{"namespace": "shop", "name": "report"}"""),
         ("ListSchedules", """{"namespace": "shop", "labels": {"team": "a"}}"""),
+        ("ListScheduleGroups", """{"namespace": "shop"}"""),
         ("CheckSchedule", """{"namespace": "shop", "name": "report"}"""),
         ("GetScheduleHealth", """{"namespace": "shop"}"""),
         ("GetScheduleTimeline", """{"namespace": "shop"}"""),
