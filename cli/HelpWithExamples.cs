@@ -71,6 +71,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedctl job list --error 5f0c2a7e                           # the jobs with this error
               schedctl job requeue --error 5f0c2a7e --spread-over 10m      # run them again
             """,
+        ["job types"] = "  schedctl job types; schedctl job types --window 15m --queue mail",
         ["job set"] = """
               schedctl job set reminder-42 --type remind --due +3d
             """,
@@ -111,7 +112,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
         ["batch get"] = "  schedctl batch get news-2027-01; schedctl job list --batch news-2027-01 --failed",
         ["queue list"] = "  schedctl queue list; schedctl queue list mail; schedctl queue list --output json",
         ["queue get"] = "  schedctl queue get mail                 # shows why jobs are waiting, and the last error",
-        ["queue stats"] = "  schedctl queue stats mail --by 15m; schedctl queue stats --by 1d",
+        ["queue stats"] = "  schedctl queue stats mail --by 5s; schedctl queue stats --by 1h --periods 168",
         ["queue keys"] = """
               schedctl queue keys mail                   # the tenants with the largest backlog
               schedctl queue keys --key acme             # what one tenant is waiting for, in all queues

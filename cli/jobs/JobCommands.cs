@@ -13,6 +13,7 @@ internal static class JobCommands
         LogCommand.New(globals, environment),
         ListCommand.New(globals, environment),
         ErrorsCommand.New(globals, environment),
+        TypesCommand.New(globals, environment),
         ChangeCommands.NewRequeue(globals, environment),
         ChangeCommands.NewCancel(globals, environment),
         ChangeCommands.NewReschedule(globals, environment),

@@ -26,6 +26,8 @@ public sealed class Links(string root, string space, string home)
 
     public string Batches => To("/batches");
 
+    public string JobTypes => To("/job-types");
+
     public string Schedules => To("/schedules");
 
     public string ScheduleHealth => To("/schedule-health");

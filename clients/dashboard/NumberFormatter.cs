@@ -19,7 +19,8 @@ public static class NumberFormatter
         >= 10 and var often => Text($"{often:N0} a second"),
         >= 0.5 and var often => Text($"{often:0.#} a second"),
         var often when often * 60 >= 1 => Text($"{often * 60:0} a minute"),
-        var rare => Text($"{Math.Max(1, rare * 3600):0} an hour"),
+        var rare when rare * 3_600 >= 1 => Text($"{rare * 3_600:0} an hour"),
+        var rare => Text($"{rare * 86_400:0.#} a day"),
     };
 
     public static string Bytes(long bytes) => bytes switch

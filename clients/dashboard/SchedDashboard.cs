@@ -43,6 +43,7 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
         page.Show<Compare>("/compare/{**id}");
         page.Show<Batches>("/batches");
         page.Show<BatchDetails>("/batches/{**name}");
+        page.Show<JobTypes>("/job-types");
         page.Show<Schedules>("/schedules");
         page.Show<ScheduleDetails>("/schedules/{**name}");
         page.Show<HealthPage>("/schedule-health");

@@ -8,7 +8,7 @@ using static Sched.Server.Requests.ApiErrors;
 namespace Sched.Server.Queues;
 
 /// <summary>Implements the queue RPCs: policies, counters and stats.</summary>
-internal sealed partial class QueueEndpoint(Replica node) : QueueService.QueueServiceBase
+internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : QueueService.QueueServiceBase
 {
     private const int ForecastMinutesMax = 24 * 60;
     private const long MsPerMinute = 60_000;
@@ -106,17 +106,21 @@ internal sealed partial class QueueEndpoint(Replica node) : QueueService.QueueSe
     public override Task<GetStatsResponse> GetStats(GetStatsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var periodMs = request.Period is null ? StatsHistory.QuarterMs : Times.CeilingMs(request.Period);
-            ThrowIf(StatsHistory.PeriodsOf(periodMs) is null
-                ? InvalidField("period", "it must be 15 minutes, 1 hour or 1 day.")
-                : null);
+            var periodMs = request.Period is null ? StatsHistory.QuarterMs : Times.BoundedMs(request.Period);
+            var (usual, max) = StatsHistory.PeriodsOf(periodMs) ?? throw InvalidField(
+                "period", "it must be 5 seconds, 1 minute, 15 minutes, 1 hour or 1 day.").ToException();
+            var count = request.PeriodCount == 0 ? usual : request.PeriodCount;
+            ThrowIf(count > 0 && count <= max
+                ? null
+                : InvalidField("period_count", $"it is {count}, but must be from 1 to {max} for this period."));
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
             var (space, queue) = QueueIdResolver.Find(
                 node, RequestDefaults.Namespace(request.Namespace), request.Queue);
-            var response = queue == 0
-                ? await _stats.ReadAsync(PeriodOwner.Namespace, space, periodMs, epoch)
-                : await _stats.ReadAsync(PeriodOwner.Queue, queue, periodMs, epoch);
+            var (kind, owner) = queue == 0 ? (PeriodOwner.Namespace, space) : (PeriodOwner.Queue, queue);
+            var response = periodMs < StatsHistory.QuarterMs
+                ? recent.Read(kind, owner, periodMs, count)
+                : await _stats.ReadAsync(kind, owner, periodMs, count, epoch);
             response.Revision = index;
             return response;
         });

@@ -13,23 +13,24 @@ internal sealed class StatsHistory(Replica node)
     public const long QuarterMs = 900_000;
     private const long HourMs = 4 * QuarterMs;
     private const long DayMs = 24 * HourMs;
-    private const int QuartersShown = 96;
-    private const int HoursShown = 48;
-    private const int DaysShown = 35;
+    private const long MinuteMs = 60_000;
 
-    /// <summary>How many periods of this length are returned; null if the length is not supported.</summary>
-    public static int? PeriodsOf(long periodMs) => periodMs switch
+    /// <summary>The default and maximum number of periods of this length; null if the length is unsupported.</summary>
+    public static (int Default, int Max)? PeriodsOf(long periodMs) => periodMs switch
     {
-        QuarterMs => QuartersShown,
-        HourMs => HoursShown,
-        DayMs => DaysShown,
+        RecentStats.SlotMs => (60, RecentStats.SlotsMax),
+        MinuteMs => (60, 60),
+        QuarterMs => (96, 7 * 96),
+        HourMs => (48, 7 * 24),
+        DayMs => (35, 35),
         _ => null,
     };
 
-    public async Task<GetStatsResponse> ReadAsync(PeriodOwner kind, uint owner, long periodMs, long epochUnixMs)
+    public async Task<GetStatsResponse> ReadAsync(
+        PeriodOwner kind, uint owner, long periodMs, int count, long epochUnixMs)
     {
         var last = node.Runtime.NowMs / periodMs;
-        var first = Math.Max(0, last - PeriodsOf(periodMs)!.Value + 1);
+        var first = Math.Max(0, last - count + 1);
         var records = await FindAsync(kind, owner, periodMs == DayMs ? DayMs : HourMs, first * periodMs);
         var response = new GetStatsResponse { From = Times.ToTimestamp(epochUnixMs, first * periodMs) };
         for (var period = first; period <= last; period++)

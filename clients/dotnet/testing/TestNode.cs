@@ -16,6 +16,7 @@ using Sched.Server.Membership;
 using Sched.Server.Output;
 using Sched.Server.Peers;
 using Sched.Server.Platform;
+using Sched.Server.Queues;
 using Sched.Server.Schedules;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
@@ -78,6 +79,7 @@ internal sealed class TestNode : IAsyncDisposable
             [
                 _node, _node.Scheduler, _peers, _route, reports, transfer, _changes, outputs, _workers,
                 new MemoryBudget(limitBytes: 0), new ReadinessCheck(self, _node, _status, _route, _log),
+                new RecentStats(_node),
             ]);
         _node.Runtime.Start();
         _log.Lead();

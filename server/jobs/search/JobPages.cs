@@ -58,7 +58,8 @@ internal sealed class JobPages(Replica node)
             return search.Place is null ? count : 0;
         });
 
-    private Task<T> TakeTurnAsync<T>(ServerCallContext context, Func<Task<T>> call) =>
+    /// <summary>Runs a search once fewer than the maximum number of searches are running.</summary>
+    public Task<T> TakeTurnAsync<T>(ServerCallContext context, Func<Task<T>> call) =>
         _fairLimiter.TakeAsync(CallerHeaders.ClientOf(context.GetHttpContext()), call, context.CancellationToken);
 
     private async Task<ListJobsResponse> PageAsync(

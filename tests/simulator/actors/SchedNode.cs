@@ -335,7 +335,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         JobService.BindService(server, jobs);
         ScheduleService.BindService(server, new ScheduleEndpoint(_replica));
         StreamingWorkerService.Bind(server, new WorkerEndpoint(_replica, _status, _route, outputs, self.Loggers));
-        QueueService.BindService(server, new QueueEndpoint(_replica));
+        QueueService.BindService(server, new QueueEndpoint(_replica, new RecentStats(_replica)));
         AlertService.BindService(server, new AlertEndpoint(_replica, alerts, _peers, _route));
         ClusterService.BindService(
             server, new ClusterEndpoint(_replica, _status, _peers, _route, _reports, changes, leadershipTransfer));

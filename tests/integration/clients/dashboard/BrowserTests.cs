@@ -64,7 +64,7 @@ IClassFixture<Browser>
         var wide = new List<string>();
         foreach (var path in (string[])[
             "/", "/jobs", $"/jobs/{name}0", "/queues", $"/queues/{name}", "/schedules", $"/schedules/{name}",
-            "/workers", "/timeline", "/schedule-health", "/search?q=long"])
+            "/workers", "/timeline", "/schedule-health", "/job-types", "/search?q=long"])
         {
             await window.Page.GotoAsync(new Uri(node.Address, path).ToString());
             foreach (var width in (int[])[390, 1024, 1440])

@@ -16,7 +16,7 @@ public sealed partial class DashboardPageTests(DashboardNode node) : IClassFixtu
     public static TheoryData<string> Screens =>
     [
         "/", "/jobs", "/jobs?state=ended", "/schedules", "/schedule-health", "/timeline", "/edit", "/queues",
-        "/workers",
+        "/workers", "/job-types", "/?range=7d",
         "/nodes", "/access", "/search?q=a",
     ];
 

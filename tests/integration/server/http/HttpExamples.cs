@@ -18,6 +18,7 @@ internal static class HttpExamples
         ("GetJob", """{"namespace": "shop", "id": "order/17:a"}"""),
         ("ListAttempts", """{"namespace": "shop", "id": "a"}"""),
         ("ListJobs", """{"namespace": "shop", "states": ["SCHEDULED", "READY"], "labels": {"team.a": "b"}}"""),
+        ("GetJobTypeStats", """{"namespace": "shop", "window": "1h"}"""),
         ("CountJobs", """{"namespace": "shop", "with_errors": true}"""),
         ("RescheduleJobs", """{"namespace": "shop", "ids": ["order/17:a", "none"], "due": "2031-07-01T06:00:00Z"}"""),
         ("MoveJobs", """{"namespace": "shop", "ids": "a", "queue": "other"}"""),

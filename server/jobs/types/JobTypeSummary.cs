@@ -1,0 +1,40 @@
+using Sched.V1;
+
+namespace Sched.Server.Jobs;
+
+/// <summary>A finished job that was read for the stats of its type.</summary>
+/// <param name="Type">The job's type.</param>
+/// <param name="DurationMs">The duration of the successful attempt; null if the job is dead.</param>
+/// <param name="FailedAttempts">How many of its attempts failed.</param>
+/// <param name="Weight">How many jobs it represents.</param>
+/// <param name="IsPartial">Whether older jobs of its queue and window are no longer retained.</param>
+internal readonly record struct SampledJob(
+    string Type, long? DurationMs, int FailedAttempts, double Weight = 1, bool IsPartial = false);
+
+/// <summary>Estimates the stats of a job type from weighted jobs.</summary>
+internal static class JobTypeSummary
+{
+    public static JobTypeWindow Of(SampledJob[] jobs)
+    {
+        SampledJob[] successes =
+            [.. jobs.Where(static job => job.DurationMs is not null).OrderBy(static job => job.DurationMs)];
+        return new JobTypeWindow
+        {
+            Succeeded = (long)Math.Round(successes.Sum(static job => job.Weight)),
+            Dead = (long)Math.Round(jobs.Sum(static job => job.DurationMs is null ? job.Weight : 0)),
+            FailedAttempts = (long)Math.Round(jobs.Sum(static job => job.Weight * job.FailedAttempts)),
+            P50 = successes.Length == 0 ? null : Times.ToDuration(PercentileMs(successes, 50)),
+            P95 = successes.Length == 0 ? null : Times.ToDuration(PercentileMs(successes, 95)),
+            SampleSize = jobs.Length,
+            IsEstimate = Array.Exists(jobs, static job => job.Weight > 1),
+            IsPartial = Array.Exists(jobs, static job => job.IsPartial),
+        };
+    }
+
+    // Uses the nearest-rank method, so the result is a duration that occurred.
+    private static long PercentileMs(SampledJob[] sorted, int percent)
+    {
+        var (total, reached) = (sorted.Sum(static job => job.Weight), 0.0);
+        return sorted.First(job => (reached += job.Weight) * 100 >= total * percent).DurationMs!.Value;
+    }
+}
