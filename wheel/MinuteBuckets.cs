@@ -102,6 +102,14 @@ internal sealed unsafe class MinuteBuckets(ChunkPool pool) : IDisposable
         }
     }
 
+    public void AddTo(TicketScan scan)
+    {
+        for (var i = _first; i < _end && !scan.IsOverLimit; i++)
+        {
+            scan.Add(in GroupAt(i)->List);
+        }
+    }
+
     /// <summary>Drops all lists.</summary>
     public void Clear()
     {

@@ -130,6 +130,16 @@ internal sealed unsafe class Ring : IDisposable
         }
     }
 
+    public void AddTo(TicketScan scan)
+    {
+        var slot = -1;
+        for (var left = BucketsInUse; left > 0 && !scan.IsOverLimit; left--)
+        {
+            slot = _occupied.FirstFrom(slot + 1);
+            scan.Add(in *At(slot));
+        }
+    }
+
     public void Clear()
     {
         for (var slot = _occupied.FirstFrom(0); slot != OccupancyBitmap.None; slot = _occupied.FirstFrom(slot))

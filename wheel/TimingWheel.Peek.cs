@@ -51,6 +51,17 @@ public sealed unsafe partial class TimingWheel
         return look.Left > 0;
     }
 
+    /// <summary>Adds all of the wheel's tickets to a scan.</summary>
+    public void AddTo(TicketScan scan)
+    {
+        ArgumentNullException.ThrowIfNull(scan);
+        Array.ForEach(_tiers, tier => tier.AddTo(scan));
+        _alignedMinutes.AddTo(scan);
+        _sortedEven.AddTo(scan);
+        _sortedOdd.AddTo(scan);
+        scan.Add(in _displaced.List);
+    }
+
     // Returns the next due time after the given time. If the search wraps around the ring, the result is a full
     // rotation too late, which is harmless because no caller looks that far ahead.
     private long TimeAfter(long after)

@@ -66,7 +66,7 @@ public sealed class Links(string root, string space, string home)
     {
         V1.AlertSubject.Queue => Queue(alert.Object),
         V1.AlertSubject.Schedule => Schedule(alert.Object),
-        V1.AlertSubject.JobType => Jobs(("type", alert.Object)),
+        V1.AlertSubject.JobType => Jobs(("state", JobTab.Errors.Word), ("type", alert.Object)),
         V1.AlertSubject.Worker => Workers,
         V1.AlertSubject.Batch => Batch(alert.Object),
         V1.AlertSubject.Job => Job(alert.Object),

@@ -9,6 +9,7 @@ public static class UserText
 {
     private const int LineMax = 300;
     private const int PayloadMax = 16 * 1024;
+    private const int PreviewBytesMax = 100;
 
     private static readonly JsonSerializerOptions Indented = new()
     {
@@ -73,6 +74,18 @@ public static class UserText
             ? $"{NumberText.Count(bytes.Length, "byte")} of binary data: "
                 + $"{Convert.ToHexStringLower(First(bytes, 32).Span)}…"
             : text;
+    }
+
+    /// <summary>The start of a payload on one line, or the size of binary data.</summary>
+    public static string Preview(ReadOnlyMemory<byte> bytes)
+    {
+        // The cut may fall within a character, which then decodes as a replacement character.
+        var text = Encoding.UTF8.GetString(First(bytes, PreviewBytesMax).Span);
+        var isCut = bytes.Length > PreviewBytesMax;
+        text = isCut && text.EndsWith('\uFFFD') ? text[..^1] : text;
+        return text.Any(static each => each == '\uFFFD' || (char.IsControl(each) && !char.IsWhiteSpace(each)))
+            ? $"{NumberText.Count(bytes.Length, "byte")} of binary data"
+            : $"{text.ReplaceLineEndings(" ")}{(isCut ? "…" : "")}";
     }
 
     private static ReadOnlyMemory<byte> First(ReadOnlyMemory<byte> bytes, int count) =>

@@ -80,6 +80,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         if (outcome.State is RunState.Dead or RunState.Unknown)
         {
             message.FailedAt = message.FinishedAt;
+            message.FailedPermanently = HasFailedPermanently(in outcome);
         }
 
         if (outcome.IsDeleted)
@@ -102,6 +103,10 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         message.BatchName = batch;
         return message;
     }
+
+    /// <summary>Whether a job is dead because its handler declared the failure permanent.</summary>
+    public static bool HasFailedPermanently(in OutcomeRecord end) =>
+        end is { State: RunState.Dead, AckType: Engine.AckType.Fail };
 
     /// <summary>The worker's message for the last attempt, or else a description of the outcome.</summary>
     public static string TextOf(in OutcomeRecord end) =>

@@ -7,7 +7,7 @@ namespace Sched.Server.Requests;
 
 /// <summary>
 /// Groups similar errors. Two errors are similar if they come from the same job type and their headlines (the line that
-/// states the problem) differ only in numbers, IDs and addresses.
+/// states the problem) differ only in quoted values, numbers, IDs and addresses.
 /// </summary>
 internal static class ErrorFingerprinter
 {
@@ -19,6 +19,10 @@ internal static class ErrorFingerprinter
 
     // Headlines are truncated to this length, because long lines usually differ only in trailing job data.
     private const int CharsMax = 200;
+
+    // How much of a headline is searched for quoted values. It is more than CharsMax, so that a long value is not cut
+    // off from its closing quotation mark.
+    private const int ScannedCharsMax = 2_000;
 
     private const int FingerprintChars = 8;
 
@@ -42,15 +46,68 @@ internal static class ErrorFingerprinter
     /// <summary>A short hash that is equal for similar errors.</summary>
     public static string FingerprintOf(string type, string error)
     {
-        var text = new StringBuilder(type).Append('\n');
-        foreach (var word in Headline(error).Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        var text = new StringBuilder();
+        var headline = WithoutQuotedValues(Cut(ErrorText.Headline(error), ScannedCharsMax));
+        foreach (var word in headline.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
             text.Append(IsData(word) ? "#" : word).Append(' ');
         }
 
-        var hash = ContentHash.Hash(Encoding.UTF8.GetBytes(text.ToString()));
+        var hash = ContentHash.Hash(Encoding.UTF8.GetBytes($"{type}\n{Cut(text.ToString(), CharsMax)}"));
         return hash.ToString("x16", CultureInfo.InvariantCulture)[..FingerprintChars];
     }
+
+    // Replaces each quoted value with "#". A quotation mark without a partner is ordinary text.
+    private static string WithoutQuotedValues(string line)
+    {
+        var text = new StringBuilder();
+        for (var i = 0; i < line.Length; i++)
+        {
+            var end = EndOfQuote(line, i);
+            text.Append(end < 0 ? line[i] : '#');
+            i = Math.Max(i, end);
+        }
+
+        return text.ToString();
+    }
+
+    // Returns the position of the mark that closes a quotation that opens at the given position; -1 if none does. An
+    // apostrophe within a word, as in "can't" or "O'Brien", neither opens nor closes a quotation.
+    private static int EndOfQuote(string line, int start)
+    {
+        var closers = line[start] switch
+        {
+            '\'' when !IsInWord(line, start - 1) || IsBytesPrefix(line, start - 1) => "'",
+            '"' => "\"",
+            '`' => line.IndexOf('`', start + 1) < 0 ? "'" : "`",
+            '‘' or '‚' => "’‘",
+            '“' or '„' or '”' => "”“",
+            '«' => "»",
+            '»' => "«",
+            '「' => "」",
+            _ => "",
+        };
+        for (var i = start + 1; i < line.Length && closers.Length > 0; i++)
+        {
+            if (line[i] == '\\' && line.AsSpan(Math.Min(i + 2, line.Length)).ContainsAny(closers))
+            {
+                // Skip an escaped character, unless the backslash ends the value, as in a Windows path.
+                i++;
+            }
+            else if (closers.Contains(line[i], StringComparison.Ordinal)
+                && !(line[i] is '\'' or '’' && IsInWord(line, i + 1)))
+            {
+                return i;
+            }
+        }
+
+        return -1;
+    }
+
+    private static bool IsInWord(string line, int at) => at >= 0 && at < line.Length && char.IsLetterOrDigit(line[at]);
+
+    // Python prints bytes as b'value'.
+    private static bool IsBytesPrefix(string line, int at) => line[at] == 'b' && !IsInWord(line, at - 1);
 
     // Whether a word is variable data that the fingerprint ignores: it contains a digit (a number, ID, time or
     // address), an @ (an email address) or two slashes (a path or URL).

@@ -17,7 +17,10 @@ internal static class FilterText
         [
             filter.Failed ? "failed" : "",
             StatesOf(filter),
+            filter.Running ? "running" : "",
+            filter.Prefetched ? "prefetched" : "",
             noun,
+            filter.WithoutFailed ? "that have not failed" : "",
             filter.MaybeDuplicated ? "that may have run twice" : "",
             Named("of batch", filter.Batch),
             Named("with an ID like", filter.IdPrefix is { } id ? $"{id}..." : null),

@@ -12,6 +12,18 @@ internal sealed class JobFilterOptions
             "Jobs whose last attempt failed, even if they will be retried, and jobs that missed their start deadline.",
     };
 
+    private readonly Option<bool> _withoutFailed = new("--without-failed")
+    {
+        Description = "Leave out the jobs that --failed selects, such as scheduled jobs that wait for a retry.",
+    };
+
+    private readonly Option<bool> _running = new("--running") { Description = "Leased jobs that are not prefetched." };
+
+    private readonly Option<bool> _prefetched = new("--prefetched")
+    {
+        Description = "Leased jobs that wait in their worker for a free slot.",
+    };
+
     private readonly Option<bool> _finished = new("--finished") { Description = "Jobs that have finished." };
 
     private readonly Option<bool> _live = new("--unfinished") { Description = "Jobs that have not finished." };
@@ -77,8 +89,8 @@ internal sealed class JobFilterOptions
 
     private Option[] All =>
     [
-        _failed, _finished, _live, _states, _queue, _type, _key, _labels, _schedule, _batch, _worker, _since, _until,
-        _text, _error, _payload, _repeated, _id, _part,
+        _failed, _withoutFailed, _finished, _live, _states, _running, _prefetched, _queue, _type, _key, _labels,
+        _schedule, _batch, _worker, _since, _until, _text, _error, _payload, _repeated, _id, _part,
     ];
 
     public void AddTo(Command command) => command.AddOptions(All);
@@ -95,6 +107,9 @@ internal sealed class JobFilterOptions
         var filter = new JobFilter
         {
             Failed = parsed.GetValue(_failed),
+            WithoutFailed = parsed.GetValue(_withoutFailed),
+            Running = parsed.GetValue(_running),
+            Prefetched = parsed.GetValue(_prefetched),
             States = ReadStates(parsed),
             Queue = parsed.GetValue(_queue),
             Type = parsed.GetValue(_type),

@@ -13,30 +13,20 @@ internal static class JobCommands
     /// <returns>The URL to redirect to.</returns>
     public static async Task<string> OfListAsync(PageContext view, IFormCollection form)
     {
-        var ids = form["id"].OfType<string>().ToArray();
-        switch (form["do"])
+        if (form["do"] == "stop")
         {
-            case "stop":
-                await view.Client.BulkOperations.StopAsync(form["change"].ToString());
-                break;
-            case "all" when new JobListQuery(view) is { IsFailed: true } asked:
-                await view.Client.BulkOperations.RequeueAsync(
-                    asked.Filter, InputParser.Span(form["over"].ToString()),
-                    allowDuplicateRun: form["double"] == "yes");
-                break;
-            case "move" when new JobListQuery(view) is { CanMove: true } asked:
-                await view.Client.BulkOperations.MoveAsync(asked.Filter, await TargetOfAsync(view, form));
-                break;
-            case "requeue":
-                Check((await view.Client.RequeueManyAsync(ids)).Select(static result => result.Error));
-                return FlashMessage.At(view.With(), "requeue", NumberText.Count(ids.Length, "job"));
-            case "cancel":
-                Check((await view.Client.CancelManyAsync(ids)).Select(static result => result.Error));
-                return FlashMessage.At(view.With(), "cancel", NumberText.Count(ids.Length, "job"));
+            await view.Client.BulkOperations.StopAsync(form["change"].ToString());
+            return view.With();
         }
 
-        return view.With();
+        return BulkAction.All.FirstOrDefault(action => action.Do == form["do"]) is { } bulk
+            ? await OfMatchingAsync(view, form, bulk)
+            : await OfSelectionAsync(view, form, [.. form["id"].OfType<string>().Distinct()]);
     }
+
+    /// <summary>Whether a job has failed and is not running, so that a requeue would run it again.</summary>
+    public static bool CanRequeue(JobInfo job) =>
+        job.FailedAt is not null && BulkAction.Requeue.States.Contains(job.State);
 
     /// <summary>Handles the actions on a single job.</summary>
     /// <returns>The URL to redirect to.</returns>
@@ -72,15 +62,52 @@ internal static class JobCommands
     private static async Task<string> TargetOfAsync(PageContext view, IFormCollection form) =>
         (await QueueCommands.FindAsync(view, form["to"].ToString().Trim())).Name;
 
-    private static void Check(IEnumerable<SchedException?> errors)
+    private static async Task<string> OfMatchingAsync(PageContext view, IFormCollection form, BulkAction action)
     {
-        var rejected = errors.OfType<SchedException>().ToArray();
-        if (rejected.Length > 0)
+        var (query, operations) = (new JobListQuery(view), view.Client.BulkOperations);
+        var filter = action.Narrow(query) ?? throw new SchedException(
+            ErrorCode.InvalidArgument, "", $"Cannot {action.Word} the jobs on the tab '{query.Tab.Label}'.");
+        var started = await (action.Word switch
         {
-            var first = rejected[0];
-            var jobs = NumberText.Count(rejected.Length, "job");
-            throw new SchedException(
-                first.Code, first.Reason, $"The action failed for {jobs}. First error: {first.Message}");
-        }
+            "requeue" => operations.RequeueAsync(
+                filter, InputParser.Span(form["over"].ToString()), allowDuplicateRun: form["double"] == "yes"),
+            "move" => operations.MoveAsync(filter, await TargetOfAsync(view, form)),
+            "cancel" => operations.CancelAsync(filter),
+            _ => operations.DeleteAsync(filter),
+        });
+        return query.With(("operation", started.Id));
     }
+
+    private static async Task<string> OfSelectionAsync(PageContext view, IFormCollection form, string[] ids)
+    {
+        var (action, client, skipped) = (form["do"].ToString(), view.Client, 0);
+        if (action == "requeue")
+        {
+            // The cluster reports success for a job that has not failed, so the states are needed for a correct count.
+            JobInfo[] failed = [.. (await Task.WhenAll(ids.Select(id => client.GetAsync(id)))).Where(CanRequeue)];
+            ids = [.. failed.Where(job => job.State != JobState.Unknown || form["double"] == "yes")
+                .Select(static job => job.Id)];
+            skipped = failed.Length - ids.Length;
+        }
+
+        var errors = action switch
+        {
+            "requeue" => ErrorsOf(await client.RequeueManyAsync(ids, allowDuplicateRun: form["double"] == "yes")),
+            "now" => ErrorsOf(await client.RescheduleManyAsync(ids, TimeSpan.Zero)),
+            "move" => ErrorsOf(await client.MoveManyAsync(ids, await TargetOfAsync(view, form))),
+            "delete" => ErrorsOf(await client.DeleteManyAsync(ids)),
+            "cancel" => (await client.CancelManyAsync(ids)).Select(static result => result.Error),
+            _ => throw new SchedException(ErrorCode.InvalidArgument, "", $"'{action}' is not an action on jobs."),
+        };
+        var jobs = NumberText.Count(ids.Length, "job");
+        return errors.OfType<SchedException>().ToArray() is [var first, ..] rejected
+            ? throw new SchedException(
+                first.Code, first.Reason,
+                $"The action failed for {NumberText.Count(rejected.Length)} of {jobs}."
+                + $"{FlashMessage.SkippedText(skipped)} First error: {first.Message}")
+            : FlashMessage.At(view.With(), action, jobs, skipped: skipped);
+    }
+
+    private static IEnumerable<SchedException?> ErrorsOf(IEnumerable<ChangeResult> results) =>
+        results.Select(static result => result.Error);
 }

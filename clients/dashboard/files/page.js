@@ -80,12 +80,15 @@ const valueOf = field => field.type !== "datetime-local" || !field.value ? field
 
 // Updates the count of selected rows, and the command that mirrors a form's fields.
 addEventListener("change", change => {
-  const list = change.target.closest("[data-rows]");
+  const isAll = change.target.matches("[data-all]");
+  const list = isAll ? one("[data-rows]", change.target.closest("table")) : change.target.closest("[data-rows]");
   const bar = one(".chosen");
   if (list && bar) {
     const boxes = all("input[type=checkbox]", list);
+    if (isAll) boxes.forEach(box => box.checked = change.target.checked);
     boxes.forEach(box => box.closest("tr").setAttribute("aria-selected", box.checked));
     const count = boxes.filter(box => box.checked).length;
+    Object.assign(one("[data-all]") ?? {}, { checked: count === boxes.length, indeterminate: count % boxes.length > 0 });
     bar.hidden = count === 0;
     one("output", bar).textContent = count;
   }

@@ -23,8 +23,12 @@ public sealed record ErrorGroup(JobErrors Error, string Where)
     /// <summary>The number of jobs that will be retried automatically.</summary>
     public long Again => Error.Count - Dead - Unknown - Expired;
 
+    /// <summary>Whether a requeue is the likely remedy: no job is retrying, and some ran out of attempts.</summary>
+    public bool SuggestsRequeue => Again == 0 && Error.FailedPermanently < Dead;
+
     /// <summary>A summary by state, such as <c>61 retrying, 22 dead, 3 unknown</c>.</summary>
-    public string Fate => Dead == Error.Count ? "All dead"
+    public string Fate => Error.FailedPermanently == Error.Count ? "All failed permanently"
+        : Dead == Error.Count ? "All dead"
         : string.Join(", ", new[] { (Again, "retrying"), (Dead, "dead"), (Unknown, "unknown"), (Expired, "expired") }
             .Where(static part => part.Item1 > 0)
             .Select(static part => $"{NumberText.Count(part.Item1)} {part.Item2}"));
@@ -42,6 +46,7 @@ public sealed record ErrorGroup(JobErrors Error, string Where)
             Type = types is [var type] ? type : "",
             Queue = queues is [var queue] ? queue : "",
             Count = alike.Sum(static error => error.Count),
+            FailedPermanently = alike.Sum(static error => error.FailedPermanently),
             FirstAt = alike.MinBy(static error => error.FirstAt.ToDateTimeOffset())!.FirstAt,
         };
         all.States.Clear();

@@ -1,98 +1,135 @@
+using System.Globalization;
 using Sched.Sdk;
 
 namespace Sched.Dashboard;
 
-/// <summary>The job list's filter, parsed from its URL.</summary>
+/// <summary>
+/// The job list's filter, parsed from its URL. The parameters are named after the options of <c>schedctl job list</c>.
+/// An invalid parameter causes a <see cref="SchedException"/> when the filter is read.
+/// </summary>
 public sealed class JobListQuery(PageContext view)
 {
-    public const string Failed = "failed";
+    private static readonly TimeSpan AgeMax = TimeSpan.FromDays(3_650);
 
-    /// <summary>The value of the "since" parameter that lists jobs back to the maximum retention period.</summary>
-    public const string AllTimes = "all";
-
-    /// <summary>The state tabs above the list: query value and label.</summary>
-    public static IReadOnlyList<(string Word, string Text)> States { get; } =
+    private static readonly string[] Conditions =
     [
-        (Failed, "Failed"), ("ready", "Ready"), ("running", "Running"), ("scheduled", "Scheduled"),
-        ("ended", "Finished"),
+        "queue", "type", "key", "label", "batch", "since", "until", "schedule", "worker", "part", "text", "payload",
+        "error",
     ];
 
-    public static IReadOnlyList<(string Word, string Text, TimeSpan Back)> Times { get; } =
-    [
-        ("", "Last 24 hours", TimeSpan.FromDays(1)), ("1h", "Last hour", TimeSpan.FromHours(1)),
-        ("14d", "14 days", TimeSpan.FromDays(14)), (AllTimes, "All time", TimeSpan.FromDays(366)),
-    ];
+    private static readonly string[] TimeFormats =
+        ["yyyy-MM-dd", "yyyy-MM-dd HH:mm", "yyyy-MM-dd HH:mm:ss", "yyyy-MM-dd'T'HH:mm", "yyyy-MM-dd'T'HH:mm:ssK"];
 
-    public string State { get; } = view.Word("state") is { Length: > 0 } word ? word : Failed;
+    /// <summary>The selected tab. If the "state" parameter is invalid, it is the tab for all jobs.</summary>
+    public JobTab Tab { get; } = JobTab.Find(view.Word("state")) ?? JobTab.All;
 
-    public bool IsFailed => State == Failed;
-
-    /// <summary>True if the list is filtered to a single error, so all its jobs have the same one.</summary>
+    /// <summary>True if the list is filtered to a single error group.</summary>
     public bool IsOneError => view.Word("error").Length > 0;
 
-    /// <summary>True if the listed jobs are waiting and can be moved to another queue.</summary>
-    public bool CanMove => State is "ready" or "scheduled";
+    /// <summary>True if a condition other than the tab narrows the list.</summary>
+    public bool IsNarrow => Given.Any();
 
-    /// <summary>True if a filter narrows the list.</summary>
-    public bool IsNarrow => Kept.Any(word => view.Word(word).Length > 0);
+    public bool HasTimeRange => Wanted("since") is not null || Wanted("until") is not null;
 
-    /// <summary>The batch to filter by; empty for all jobs.</summary>
-    public string Batch => view.Word("batch");
+    public JobFilter Filter => JobTab.Find(view.Word("state")) is { } tab
+        ? FilterOf(tab)
+        : throw Invalid("state", view.Word("state"), string.Join(", ", JobTab.ByState.Select(static tab => tab.Word)));
 
-    /// <summary>
-    /// The earliest time that the list covers. Null (no time limit) when listing a batch or unfinished jobs.
-    /// </summary>
-    public DateTimeOffset? Since => Batch.Length > 0 || (!IsFailed && State != "ended") ? null
-        : view.Clock.Now - Times.FirstOrDefault(time => time.Word == view.Word("since"), Times[0]).Back;
+    private IEnumerable<(string Name, string Value)> Given =>
+        Conditions.SelectMany(name => ValuesOf(name).Select(value => (name, value)));
 
-    public JobFilter Filter => new()
+    /// <summary>The values of a parameter that may be repeated.</summary>
+    public IEnumerable<string> ValuesOf(string name) =>
+        view.Request.Query[name].OfType<string>().Where(static value => value.Length > 0);
+
+    /// <summary>The filter for another tab, with the same conditions.</summary>
+    public JobFilter FilterOf(JobTab tab)
     {
-        Failed = IsFailed,
-        States = State switch
+        ArgumentNullException.ThrowIfNull(tab);
+        return tab.Filter with
         {
-            "ready" => [JobState.Ready],
-            "running" => [JobState.Leased],
-            "scheduled" => [JobState.Scheduled],
-            "ended" => [JobState.Succeeded, JobState.Cancelled, JobState.Expired, JobState.Dead, JobState.Unknown],
-            _ => [],
-        },
-        Since = Since,
-        Queue = Wanted("queue"),
-        Type = Wanted("type"),
-        Schedule = Wanted("schedule"),
-        Text = Wanted("text"),
-        Fingerprint = Wanted("error"),
-        Batch = Wanted("batch"),
-        Worker = Wanted("worker"),
-        IdOrKeyContains = Wanted("part"),
-    };
-
-    /// <summary>The filter as command-line options.</summary>
-    public IEnumerable<(string Name, string Value)> Options =>
-    [
-        .. Filter.States.Select(static state => ("--state", $"{state}".ToLowerInvariant())),
-        .. Kept.Where(name => view.Word(name).Length > 0).Select(name => ($"--{name}", view.Word(name))),
-        .. Since is { } since ? [("--since", DurationFormat.Of(view.Clock.Now - since))] : ((string, string)[])[],
-    ];
-
-    private static string[] Kept => ["queue", "type", "schedule", "batch", "worker", "part", "text", "error"];
-
-    /// <summary>The list's URL with some parameters replaced.</summary>
-    public string With(params IEnumerable<(string Name, string Value)> others)
-    {
-        string[] names = ["state", "since", .. Kept];
-        var words = names.ToDictionary(static name => name, view.Word);
-        foreach (var (name, value) in others)
-        {
-            words[name] = value;
-        }
-
-        return view.Links.Jobs(words.Select(static word => (word.Key, word.Value)));
+            Queue = Wanted("queue"),
+            Type = Wanted("type"),
+            Key = Wanted("key"),
+            Labels = ReadLabels(),
+            Batch = Wanted("batch"),
+            Since = ReadTime("since"),
+            Until = ReadTime("until"),
+            Schedule = Wanted("schedule"),
+            Worker = Wanted("worker"),
+            IdOrKeyContains = Wanted("part"),
+            Text = Wanted("text"),
+            Payload = Wanted("payload"),
+            Fingerprint = Wanted("error"),
+        };
     }
 
-    /// <summary>The URL of the job list, filtered to the given error group.</summary>
-    public string With(ErrorGroup group) => With(
-        ("error", group.Error.Fingerprint), ("queue", group.Error.Queue), ("type", group.Error.Type));
+    /// <summary>The schedctl command for a filter that has this list's conditions.</summary>
+    public string CommandOf(string verb, JobFilter filter)
+    {
+        ArgumentNullException.ThrowIfNull(filter);
+        (bool IsSet, string Name)[] flags =
+        [
+            (filter.Failed, " --failed"), (filter.WithoutFailed, " --without-failed"), (filter.Running, " --running"),
+            (filter.Prefetched, " --prefetched"),
+        ];
+        return ShellCommand.Of(
+            view.SpaceName,
+            $"job {verb}{string.Concat(flags.Where(static flag => flag.IsSet).Select(static flag => flag.Name))}",
+            filter.States.Select(static state => ("--state", $"{state}".ToLowerInvariant()))
+                .Concat(Given.Select(given => ($"--{given.Name}", OptionValueOf(given.Name, given.Value)))));
+    }
 
-    private string? Wanted(string name) => view.Word(name) is { Length: > 0 } word ? word : null;
+    /// <summary>The list's URL with some parameters replaced.</summary>
+    public string With(params (string Name, string Value)[] others) => view.Links.Jobs(Given
+        .Prepend((Name: "state", Value: view.Word("state")))
+        .Where(word => !Array.Exists(others, other => other.Name == word.Name))
+        .Concat(others));
+
+    /// <summary>The URL of the list of an error group's jobs.</summary>
+    public string With(ErrorGroup group) => With(
+        ("state", ""), ("error", group.Error.Fingerprint), ("queue", group.Error.Queue), ("type", group.Error.Type));
+
+    private static SchedException Invalid(string name, string value, string expected) => new(
+        ErrorCode.InvalidArgument, "", $"The filter '{name}' cannot be '{UserText.Short(value)}'. Use {expected}.");
+
+    private string? Wanted(string name) => ValuesOf(name).FirstOrDefault();
+
+    // The command line has another time zone, so it gets times in UTC.
+    private string OptionValueOf(string name, string value) => name is not ("since" or "until") ? value
+        : InputParser.Span(value) is { } age ? DurationFormat.Of(age)
+        : ReadTime(name)!.Value.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
+
+    private Dictionary<string, string> ReadLabels()
+    {
+        var labels = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var label in ValuesOf("label"))
+        {
+            if (label.Split('=', 2) is not [{ Length: > 0 } name, var value] || !labels.TryAdd(name, value))
+            {
+                throw Invalid("label", label, "NAME=VALUE, and each name only once");
+            }
+        }
+
+        return labels;
+    }
+
+    private DateTimeOffset? ReadTime(string name)
+    {
+        if (Wanted(name)?.Trim() is not { } text)
+        {
+            return null;
+        }
+
+        if (InputParser.Span(text) is { } age && age <= AgeMax)
+        {
+            return view.Clock.Now - age;
+        }
+
+        var isTime = DateTime.TryParseExact(
+            text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var time);
+        return !isTime || time.Year is < 2_000 or > 3_000
+            ? throw Invalid(name, text, "an age such as 15m or 7d, or a time such as 2026-03-01 09:00")
+            : time.Kind == DateTimeKind.Utc ? new DateTimeOffset(time) : view.Clock.FromLocal(time);
+    }
 }

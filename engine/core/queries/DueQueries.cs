@@ -58,6 +58,23 @@ public sealed class DueQueries
     public bool FindQueues(long ms, int looksMax, Action<uint> found) =>
         _runs.Wheel.FindQueues(DueCounts.MinuteOf(Math.Max(ms, _runs.Wheel.Time + 1)), looksMax, found);
 
+    /// <summary>Lists scheduled runs without reading the store: see <see cref="TicketScan"/>.</summary>
+    /// <param name="queue">The queue; 0 for all queues of all namespaces.</param>
+    /// <param name="afterSeq">Lists only runs with a higher sequence number.</param>
+    /// <param name="looksMax">How many tickets to scan.</param>
+    /// <returns>Null if there are too many tickets.</returns>
+    public IReadOnlyList<long>? ListScheduled(uint queue, long afterSeq, long looksMax)
+    {
+        if (_runs.Wheel.Count > looksMax)
+        {
+            return null;
+        }
+
+        var scan = new TicketScan(afterSeq, queue, looksMax);
+        _runs.Wheel.AddTo(scan);
+        return scan.IsOverLimit ? null : scan.Seqs;
+    }
+
     /// <summary>
     /// Fills the span with queues that have runs at the next due time, and returns the number of queues found. The scan
     /// is bounded, so some queues may be missed.

@@ -1,3 +1,5 @@
+using Sched.Wheel;
+
 namespace Sched.Engine;
 
 /// <summary>Queries queues, their stats and their ready runs.</summary>
@@ -66,6 +68,19 @@ public sealed class QueueQueries
 
     /// <inheritdoc cref="ReadyRuns.FirstRuns"/>
     public int FirstReadyRuns(uint queue, Span<long> seqs, long bytes) => _ready.FirstRuns(_queues[queue], seqs, bytes);
+
+    /// <summary>Lists ready runs without reading the store: see <see cref="TicketScan"/>.</summary>
+    /// <param name="space">The namespace.</param>
+    /// <param name="queue">The queue; 0 for all queues of the namespace.</param>
+    /// <param name="afterSeq">Lists only runs with a higher sequence number.</param>
+    /// <param name="looksMax">How many tickets to scan.</param>
+    /// <returns>Null if there are too many tickets.</returns>
+    public IReadOnlyList<long>? ListReady(uint space, uint queue, long afterSeq, long looksMax)
+    {
+        var scan = new TicketScan(afterSeq, queue, looksMax);
+        _ready.AddTo(scan, other => queue == 0 ? NamespaceOf(other) == space : other == queue);
+        return scan.IsOverLimit ? null : scan.Seqs;
+    }
 
     /// <summary>Which queue setting blocks a ready run from being leased.</summary>
     public BlockedRun HoldOf(long seq, uint queue) => _ready.HoldOf(_queues[queue], seq);

@@ -25,6 +25,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
             Queue = node.Host.Read(engine => engine.Queues.Get(group.Key.Queue).Name),
             Error = group.Value.Error,
             Count = group.Value.Count,
+            FailedPermanently = group.Value.FailedPermanently,
             FirstAt = Times.ToTimestamp(epochUnixMs, group.Value.FirstMs),
             LastAt = Times.ToTimestamp(epochUnixMs, group.Value.LastMs),
             Job = group.Value.Job,
@@ -58,6 +59,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
         }
 
         group.Count++;
+        group.FailedPermanently += JobMapper.HasFailedPermanently(job.End) ? 1 : 0;
         group.States[job.State] = group.States.GetValueOrDefault(job.State) + 1;
         if (job.IsLive)
         {
@@ -110,6 +112,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
     {
         public required string Type { get; init; }
         public long Count { get; set; }
+        public long FailedPermanently { get; set; }
         public SortedDictionary<RunState, long> States { get; } = [];
         public long TriedUntilMs { get; set; }
         public long FirstMs { get; set; } = long.MaxValue;

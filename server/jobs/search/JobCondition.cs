@@ -36,6 +36,8 @@ internal sealed class JobCondition
     /// <summary>The internal ID of the batch to match; null for all jobs.</summary>
     public long? Batch { get; private init; }
 
+    public string BatchName => _filter.Batch;
+
     /// <summary>The ID prefix; empty for all jobs.</summary>
     public string IdPrefix => _filter.IdPrefix;
 
@@ -52,6 +54,16 @@ internal sealed class JobCondition
     /// <summary>Whether unfinished jobs match only if they have a failed attempt.</summary>
     public bool NeedsFailure => _filter.Failed || HasTime || NeedsError;
 
+    /// <summary>Whether jobs whose last attempt failed are excluded.</summary>
+    public bool IsWithoutFailed => _filter.WithoutFailed;
+
+    /// <summary>Whether running and prefetched jobs must be told apart: see <see cref="IsOfLease"/>.</summary>
+    public bool NeedsPrefetchState => _filter.Running || _filter.Prefetched;
+
+    /// <summary>The only state in which unfinished jobs match; null if there are several, or none.</summary>
+    public RunState? OnlyLiveState =>
+        int.IsPow2(States & LiveStates) ? (RunState)int.Log2(States & LiveStates) : null;
+
     /// <summary>Whether a finished job must be DEAD or UNKNOWN in order to match.</summary>
     public bool IsOfDead => (States & EndedStates & ~DeadStates) == 0 && (States & DeadStates) != 0;
 
@@ -59,7 +71,7 @@ internal sealed class JobCondition
 
     /// <summary>Whether the number of matches can be computed from the queue counters.</summary>
     public bool IsOfQueueOnly => !HasTime && !NeedsError && _filter.Type.Length == 0 && !_filter.WithoutCommands
-        && _filter.Key.Length == 0
+        && _filter.Key.Length == 0 && !(NeedsPrefetchState && (NeedsFailure || IsWithoutFailed))
         && Schedule.Length == 0 && _filter.Labels.Count == 0 && _payload.Length == 0 && !_filter.MaybeDuplicated
         && IdPrefix.Length == 0 && Batch is null && Worker.Length == 0 && _filter.IdOrKeyContains.Length == 0;
 
@@ -103,22 +115,28 @@ internal sealed class JobCondition
         };
     }
 
-    // Builds the mask of states to search. Finding expired jobs takes a full history scan, so a search for failed jobs
-    // includes Expired only if one of the queues has expired jobs.
+    // Builds the mask of states to search. Finding expired jobs takes a full history scan, so a search for failed or
+    // expired jobs includes Expired only if one of the queues has expired jobs.
     private static int StatesOf(JobFilter filter, uint space, uint queue, JobEngine engine)
     {
-        var states = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
-        if (!filter.Failed)
+        const int Expired = 1 << (int)RunState.Expired;
+        var asked = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
+        var allowed = filter.Running || filter.Prefetched ? 1 << (int)RunState.Leased : LiveStates | EndedStates;
+        allowed &= filter.Failed ? LiveStates | DeadStates | Expired : allowed;
+        allowed &= filter.WithoutFailed ? ~(DeadStates | Expired) : allowed;
+        if ((filter.Failed || asked == Expired) && !HasExpired(space, queue, engine))
         {
-            return states;
+            allowed &= ~Expired;
         }
 
-        var hasExpired = queue != 0
-            ? engine.Queues.HasExpired(queue)
-            : engine.Queues.InNamespace(space).Any(engine.Queues.HasExpired);
-        var failed = LiveStates | DeadStates | (hasExpired ? 1 << (int)RunState.Expired : 0);
-        return states == 0 ? failed : (states & failed) is > 0 and var wanted ? wanted : NoState;
+        return allowed == (LiveStates | EndedStates) ? asked
+            : (asked == 0 ? allowed : asked & allowed) is > 0 and var wanted ? wanted
+            : NoState;
     }
+
+    private static bool HasExpired(uint space, uint queue, JobEngine engine) => queue != 0
+        ? engine.Queues.HasExpired(queue)
+        : engine.Queues.InNamespace(space).Any(engine.Queues.HasExpired);
 
     public static ApiError? ErrorOf(JobFilter filter)
     {
@@ -141,6 +159,17 @@ internal sealed class JobCondition
             return ApiErrors.InvalidField("filter", "it has a condition that this version of schedd does not support.");
         }
 
+        if (filter is { Failed: true, WithoutFailed: true })
+        {
+            return ApiErrors.InvalidField("filter.without_failed", "it contradicts filter.failed. Remove one.");
+        }
+
+        if (filter is { Running: true, Prefetched: true })
+        {
+            return ApiErrors.InvalidField(
+                "filter.prefetched", "it contradicts filter.running. To match both, use the state LEASED.");
+        }
+
         return FieldValidator.Time("filter.since", filter.Since)
             | FieldValidator.Time("filter.until", filter.Until)
             | FieldValidator.Key("filter.queue", filter.Queue)
@@ -158,6 +187,9 @@ internal sealed class JobCondition
     }
 
     public bool IsOfState(RunState state) => States == 0 || (States & (1 << (int)state)) != 0;
+
+    /// <summary>Whether the search covers leased jobs that are prefetched, or those that are not.</summary>
+    public bool IsOfLease(bool isPrefetched) => isPrefetched ? !_filter.Running : !_filter.Prefetched;
 
     /// <summary>Whether the search covers a queue.</summary>
     public bool IsOfQueue(uint queue, JobEngine engine) =>
@@ -192,6 +224,7 @@ internal sealed class JobCondition
     {
         if (found.Job.Namespace != Namespace || (Queue != 0 && found.Queue != Queue) || !IsOfState(found.State)
             || (!found.HasFailed && (_filter.Failed || (found.IsLive && NeedsFailure)))
+            || (found.HasFailed && IsWithoutFailed)
             || (_filter.MaybeDuplicated && !found.MayHaveRunTwice)
             || (HasTime && (found.AtMs < SinceMs || found.AtMs >= UntilMs)))
         {

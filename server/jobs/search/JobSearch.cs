@@ -28,9 +28,12 @@ internal sealed class JobSearch
         (_node, _condition) = (node, condition);
         var newestEnd = FindNewestEnd();
         _live = !condition.HasLive ? null
+            : condition is { Batch: not null, OnlyLiveState: RunState.Leased }
+                ? new StateList(node, condition, RunState.Leased)
             : condition.Batch is not null ? new BatchJobList(node.Host, condition, isLive: true)
             : condition.NeedsFailure ? new FailedList(node.Host, condition, isOldestFirst)
             : newestEnd is not null ? new ScheduleRunList(node.Host, condition)
+            : condition.OnlyLiveState is { } state ? new StateList(node, condition, state)
             : new UnfinishedList(node.Host, condition);
         var pages = new HistoryPages(node);
         _ended = !condition.HasEnded ? null
@@ -77,6 +80,11 @@ internal sealed class JobSearch
         Place = isPast ? AfterList(place.List) : next ?? AfterList(place.List);
 
         found.RemoveAll(job => !_condition.Matches(in job));
+        if (_condition.NeedsPrefetchState)
+        {
+            found.RemoveAll(job => !_condition.IsOfLease(PrefetchedJobs.Contains(_node, job.Run)));
+        }
+
         return _condition.Worker.Length == 0 ? found : await OfWorkerAsync(found);
     }
 

@@ -27,19 +27,23 @@ internal sealed class QueueCount(Replica node, JobCondition condition)
     {
         var numbers = node.Host.Read(engine =>
             condition.Queue != 0 ? [condition.Queue] : engine.Queues.InNamespace(condition.Namespace));
+        var prefetched = condition.NeedsPrefetchState ? PrefetchedJobs.CountByQueue(node) : [];
         foreach (var some in numbers.Chunk(QueuesPerTurn))
         {
             foreach (var view in node.Host.Read(engine => Array.ConvertAll(some, engine.Queues.Get)))
             {
-                Add(in view);
+                Add(in view, Math.Min(view.Leased, prefetched.GetValueOrDefault(view.Number)));
             }
 
             await Task.Yield();
         }
 
-        if (condition.NeedsFailure)
+        if (condition.HasLive && (condition.NeedsFailure || condition.IsWithoutFailed))
         {
-            await AddFailedAsync();
+            foreach (var (state, count) in await CountFailedAsync())
+            {
+                Add(state, condition.IsWithoutFailed ? -count : count);
+            }
         }
 
         if (condition.HasEnded && !condition.IsOfDead)
@@ -50,7 +54,7 @@ internal sealed class QueueCount(Replica node, JobCondition condition)
         return _counts;
     }
 
-    private void Add(in QueueView queue)
+    private void Add(in QueueView queue, long prefetched)
     {
         Add(RunState.Dead, queue.Dead);
         Add(RunState.Unknown, queue.Unknown);
@@ -58,7 +62,8 @@ internal sealed class QueueCount(Replica node, JobCondition condition)
         {
             Add(RunState.Scheduled, queue.Scheduled);
             Add(RunState.Ready, queue.Ready);
-            Add(RunState.Leased, queue.Leased);
+            Add(RunState.Leased, condition.IsOfLease(isPrefetched: true) ? prefetched : 0);
+            Add(RunState.Leased, condition.IsOfLease(isPrefetched: false) ? queue.Leased - prefetched : 0);
         }
 
         _queues.Add(queue.Number, new Queue(queue.History));
@@ -66,23 +71,30 @@ internal sealed class QueueCount(Replica node, JobCondition condition)
 
     private void Add(RunState state, long count)
     {
-        if (count > 0 && condition.IsOfState(state))
+        if (condition.IsOfState(state) && _counts.GetValueOrDefault(state) + count is > 0 and var sum)
         {
-            _counts[state] = _counts.GetValueOrDefault(state) + count;
+            _counts[state] = sum;
+        }
+        else
+        {
+            _counts.Remove(state);
         }
     }
 
-    private async Task AddFailedAsync()
+    private async Task<Dictionary<RunState, long>> CountFailedAsync()
     {
+        var counts = new Dictionary<RunState, long>();
         for (FailedCursor? place = FailedCursor.Since(0); place is { } from;)
         {
             place = node.Host.Read(engine => engine.Runs.ListFailed(from, true, FailedPerTurn, 1, (queue, state) =>
             {
-                Add(state, condition.IsOfQueue(queue, engine) ? 1 : 0);
+                counts[state] = counts.GetValueOrDefault(state) + (condition.IsOfQueue(queue, engine) ? 1 : 0);
                 return false;
             }, []));
             await Task.Yield();
         }
+
+        return counts;
     }
 
     private async Task AddEndedAsync()

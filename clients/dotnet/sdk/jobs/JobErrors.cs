@@ -1,8 +1,8 @@
 namespace Sched.Sdk;
 
 /// <summary>
-/// A group of jobs with the same type, queue and error. Errors that differ only in numbers, IDs and addresses count as
-/// the same error.
+/// A group of jobs with the same type, queue and error. Errors that differ only in quoted values, numbers, IDs and
+/// addresses count as the same error.
 /// </summary>
 /// <param name="message">The response message. Do not modify it afterwards.</param>
 public sealed class JobErrors(V1.ErrorGroup message)
@@ -24,6 +24,9 @@ public sealed class JobErrors(V1.ErrorGroup message)
 
     /// <summary>The number of jobs.</summary>
     public long Count => Proto.Count;
+
+    /// <summary>The number of jobs whose <see cref="JobInfo.HasFailedPermanently"/> is true.</summary>
+    public long FailedPermanently => Proto.FailedPermanently;
 
     /// <summary>When the first of these jobs failed.</summary>
     public DateTimeOffset? FirstAt => Messages.ToTime(Proto.FirstAt);

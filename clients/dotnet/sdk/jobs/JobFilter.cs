@@ -27,6 +27,15 @@ public sealed record JobFilter
     /// </summary>
     public bool Failed { get; init; }
 
+    /// <summary>Excludes the jobs that <see cref="Failed"/> selects. Default: false, all jobs.</summary>
+    public bool WithoutFailed { get; init; }
+
+    /// <summary>Only leased jobs that are not prefetched. Default: false, all jobs.</summary>
+    public bool Running { get; init; }
+
+    /// <summary>Only jobs whose <see cref="JobInfo.IsPrefetched"/> is true. Default: false, all jobs.</summary>
+    public bool Prefetched { get; init; }
+
     /// <summary>
     /// Jobs that finished, or last failed, at or after this time. Excludes unfinished jobs that have not failed.
     /// Default: all retained jobs.

@@ -129,6 +129,9 @@ public sealed class JobInfo(V1.Job message)
     /// <summary>True if the caller's role may not read the payload and the result, which are then empty.</summary>
     public bool IsRedacted => Proto.Redacted;
 
+    /// <summary>Whether the job is dead because its handler declared the failure permanent.</summary>
+    public bool HasFailedPermanently => Proto.FailedPermanently;
+
     /// <summary>The last error, up to 5 KiB; empty if there was none.</summary>
     public string Error => Proto.Error;
 

@@ -66,6 +66,24 @@ internal sealed partial class ReadyRuns
         return oldestMs == long.MaxValue ? 0 : oldestMs;
     }
 
+    /// <summary>Adds the tickets of the wanted queues to a scan, including those that a limit blocks.</summary>
+    public void AddTo(TicketScan scan, Func<uint, bool> isWanted)
+    {
+        foreach (var line in _lines.Between(0, _lines.SlotCount).TakeWhile(_ => !scan.IsOverLimit))
+        {
+            ref readonly var tickets = ref _lines.Peek(line).Tickets;
+            var first = tickets.GetEnumerator();
+            if (first.MoveNext() && isWanted(first.Current.Queue))
+            {
+                scan.Add(in tickets);
+            }
+            else
+            {
+                scan.Skip();
+            }
+        }
+    }
+
     private long FirstReadyMs(int line)
     {
         var looks = 0;

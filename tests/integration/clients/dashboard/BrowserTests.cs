@@ -16,6 +16,7 @@ IClassFixture<Browser>
     public static TheoryData<string> Screens =>
     [
         "/", "/jobs", "/jobs?state=dead", "/schedules", "/queues", "/workers", "/nodes", "/access", "/edit",
+        "/jobs?state=errors", "/jobs?ask=requeue",
         "/search?q=hostile",
         $"/queues/{Uri.EscapeDataString(Hostile)}", $"/schedules/{Uri.EscapeDataString(Hostile)}", "/jobs/hostile",
         $"/search?q={Uri.EscapeDataString(Hostile)}",
@@ -64,7 +65,7 @@ IClassFixture<Browser>
         var wide = new List<string>();
         foreach (var path in (string[])[
             "/", "/jobs", $"/jobs/{name}0", "/queues", $"/queues/{name}", "/schedules", $"/schedules/{name}",
-            "/workers", "/timeline", "/schedule-health", "/job-types", "/search?q=long"])
+            "/workers", "/timeline", "/schedule-health", "/job-types", "/search?q=long", "/jobs?state=errors"])
         {
             await window.Page.GotoAsync(new Uri(node.Address, path).ToString());
             foreach (var width in (int[])[390, 1024, 1440])

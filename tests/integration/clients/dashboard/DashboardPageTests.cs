@@ -15,7 +15,7 @@ public sealed partial class DashboardPageTests(DashboardNode node) : IClassFixtu
 
     public static TheoryData<string> Screens =>
     [
-        "/", "/jobs", "/jobs?state=ended", "/schedules", "/schedule-health", "/timeline", "/edit", "/queues",
+        "/", "/jobs", "/jobs?state=errors", "/schedules", "/schedule-health", "/timeline", "/edit", "/queues",
         "/workers", "/job-types", "/?range=7d",
         "/nodes", "/access", "/search?q=a",
     ];
@@ -93,7 +93,7 @@ public sealed partial class DashboardPageTests(DashboardNode node) : IClassFixtu
     }
 
     [Fact]
-    public async Task A_batch_shows_its_progress()
+    public async Task A_list_filtered_by_batch_counts_its_jobs_and_links_to_the_batch()
     {
         const string Name = "page:1";
         await node.Client.Batches.OpenAsync(Name, cancellationToken: Stop);
@@ -104,12 +104,10 @@ public sealed partial class DashboardPageTests(DashboardNode node) : IClassFixtu
         var path = $"/jobs?batch={Uri.EscapeDataString(Name)}";
         var html = await node.ReadAsync($"{path}&state=ready");
 
-        Assert.Contains(
-            "1 of 2 jobs have finished, 0 failed. It is open: more jobs can be added.", DashboardNode.TextOf(html),
-            StringComparison.Ordinal);
+        MessageAssert.Has(DashboardNode.TextOf(html), "All 2", "Ready 1", "Cancelled 1");
         Assert.Contains($"/jobs/{Uri.EscapeDataString($"{Name}/b")}", html, StringComparison.Ordinal);
         Assert.DoesNotContain($"/jobs/{Uri.EscapeDataString($"{Name}/a")}", html, StringComparison.Ordinal);
-        Assert.Contains($"href=\"{path}\"", await node.ReadAsync("/jobs"), StringComparison.Ordinal);
+        Assert.Contains($"/batches/{Uri.EscapeDataString(Name)}", DashboardNode.LinksOf(html));
         Assert.Contains(
             $"href=\"{path}\"", await node.ReadAsync($"/jobs/{Uri.EscapeDataString($"{Name}/a")}"),
             StringComparison.Ordinal);

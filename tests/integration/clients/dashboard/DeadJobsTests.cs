@@ -20,7 +20,8 @@ public sealed class DeadJobsTests(DashboardNode node) : IClassFixture<DashboardN
         var good = new JobRequest { Type = "read", Queue = "mixed" };
         await node.Client.SubmitManyAsync([good with { Type = "write" }, good with { Type = "write" }, good], Stop);
 
-        await ShowsAsync("One issue needs attention", "2 × disk full write in mixed", "All dead.", "Run again…");
+        await ShowsAsync(
+            "One issue needs attention", "2 × disk full write in mixed", "All failed permanently.", "Run again…");
 
         isFull = false;
         await foreach (var job in node.Client.ListAsync(new JobFilter { Failed = true }, cancellationToken: Stop))
@@ -47,7 +48,7 @@ public sealed class DeadJobsTests(DashboardNode node) : IClassFixture<DashboardN
         await Eventually.HoldsAsync(
             async () =>
             {
-                var html = await node.ReadAsync("/jobs?queue=flaky");
+                var html = await node.ReadAsync("/jobs?queue=flaky&state=errors");
                 link = Array.Find(
                     DashboardNode.LinksOf(html), static to => to.Contains("error=", StringComparison.Ordinal));
                 return DashboardNode.TextOf(html).Contains("2 × no answer", StringComparison.Ordinal);

@@ -23,7 +23,8 @@ public sealed class StatsTests(DashboardNode node) : IClassFixture<DashboardNode
         ("/queues", @"drained .*? ([\d,]+) oldest", static queue => queue.Ready),
         ("/queues/drained", @"Ready ([\d,]+)", static queue => queue.Ready),
         ("/queues/drained", @"([\d,]+) dead job", static queue => queue.Dead),
-        ("/jobs", @"([\d,]+) jobs? ha(?:s|ve) failed", static queue => queue.Failed),
+        ("/jobs", @"Dead ([\d,]+)", static queue => queue.Dead),
+        ("/jobs", @"Ready ([\d,]+)", static queue => queue.Ready),
     ];
 
     private int _reads;

@@ -22,6 +22,7 @@ public sealed class RedactionTests(AuthCluster cluster) : IClassFixture<AuthClus
     [
         "/", "/jobs", "/jobs/done", "/jobs/waits", "/schedules", "/schedules/nightly", "/edit/nightly", "/queues",
         "/queues/q", "/workers", "/nodes", "/access", "/search?q=kang", "/?namespace=bank", "/queues?namespace=bank",
+        "/jobs?state=scheduled", "/jobs?state=succeeded", "/jobs?payload=kang",
     ];
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;

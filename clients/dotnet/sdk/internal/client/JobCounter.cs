@@ -43,6 +43,7 @@ internal sealed class JobCounter
     {
         var merged = (IsLater(one.LastAt, other.LastAt) ? one : other).Clone();
         merged.Count = one.Count + other.Count;
+        merged.FailedPermanently = one.FailedPermanently + other.FailedPermanently;
         merged.FirstAt = IsLater(one.FirstAt, other.FirstAt) ? other.FirstAt : one.FirstAt;
         merged.LastAttemptAt = IsLater(one.LastAttemptAt, other.LastAttemptAt)
             ? one.LastAttemptAt

@@ -1,0 +1,50 @@
+using Sched.Sdk;
+
+namespace Sched.Dashboard;
+
+/// <summary>An action on all jobs that match the job list's filter.</summary>
+/// <param name="Word">The name of its dialog, and of its schedctl command.</param>
+/// <param name="Format">The action in words, with a placeholder for the jobs.</param>
+/// <param name="Consequence">What happens to the jobs.</param>
+/// <param name="States">The states that it applies to.</param>
+public sealed record BulkAction(string Word, string Format, string Consequence, IReadOnlyList<JobState> States)
+{
+    public static BulkAction Requeue { get; } = new(
+        "requeue", "Run {0} again", "Each job gets a new set of attempts.",
+        [JobState.Scheduled, JobState.Ready, JobState.Dead, JobState.Unknown]);
+
+    public static BulkAction Move { get; } = new(
+        "move", "Move {0}", "They keep their due times and their attempts. Only waiting jobs are moved.",
+        [JobState.Scheduled, JobState.Ready]);
+
+    public static BulkAction Cancel { get; } = new(
+        "cancel", "Cancel {0}", "Waiting jobs will not run, and running jobs are asked to stop. This cannot be undone.",
+        [JobState.Scheduled, JobState.Ready, JobState.Leased]);
+
+    public static BulkAction Delete { get; } = new(
+        "delete", "Delete {0}",
+        "Their payloads, errors and output will be deleted, and waiting jobs will not run. This cannot be undone.",
+        [
+            JobState.Scheduled, JobState.Ready, JobState.Succeeded, JobState.Dead, JobState.Unknown, JobState.Expired,
+            JobState.Cancelled,
+        ]);
+
+    public static IReadOnlyList<BulkAction> All { get; } = [Requeue, Move, Cancel, Delete];
+
+    /// <summary>The value of the button that starts it.</summary>
+    public string Do => $"{Word}-all";
+
+    public string Describe(string jobs) => string.Format(null, Format, jobs);
+
+    /// <summary>The jobs of a list that the action applies to; null if it applies to none on that tab.</summary>
+    public JobFilter? Narrow(JobListQuery query)
+    {
+        ArgumentNullException.ThrowIfNull(query);
+        var (filter, isRequeue) = (query.Filter, this == Requeue);
+        JobState[] states = [.. filter.States.Count == 0 ? States : filter.States.Intersect(States)];
+        var applies = isRequeue ? query.Tab == JobTab.All || query.Tab.IsFailed : query.Tab != JobTab.Errors;
+        return applies && states.Length > 0
+            ? filter with { States = states, Failed = filter.Failed || isRequeue }
+            : null;
+    }
+}

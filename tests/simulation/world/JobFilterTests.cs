@@ -1,0 +1,94 @@
+using Sched.Sdk;
+using Sched.Tests.Simulator;
+using Xunit;
+
+namespace Sched.Tests.Simulation.World;
+
+/// <summary>Tests lists and counts of unfinished jobs by state, on a simulated cluster.</summary>
+public sealed class JobFilterTests
+{
+    private static readonly JobRequest Job = new() { Type = "t" };
+
+    [Theory]
+    [InlineData(JobState.Ready)]
+    [InlineData(JobState.Scheduled)]
+    public void A_list_by_state_reads_no_jobs_in_the_other_state(JobState state) => Simulator.World.Play(async script =>
+    {
+        var client = script.Client;
+        var now = script.Time.GetUtcNow();
+        var minute = now.AddTicks(-(now.Ticks % TimeSpan.TicksPerMinute));
+
+        // The scheduled jobs are in every tier of the timing wheel, and a limit blocks some of the ready jobs.
+        JobRequest[] scheduled =
+        [
+            Job with { Delay = TimeSpan.FromSeconds(50) }, Job with { Delay = TimeSpan.FromMinutes(30) },
+            Job with { Delay = TimeSpan.FromDays(5) }, Job with { Delay = TimeSpan.FromDays(300), Key = "k" },
+            Job with { Due = minute.AddMinutes(2) }, Job with { Due = minute.AddMinutes(40) },
+        ];
+        JobRequest[] ready = [Job, Job with { Key = "k" }, Job with { Priority = 0 }, Job with { Queue = "other" }];
+        var (wanted, others) = state == JobState.Ready ? (ready, scheduled) : (scheduled, ready);
+        await client.SubmitManyAsync([.. Enumerable.Repeat(others[0], 1_200)]);
+        await client.SubmitManyAsync([.. wanted.Select(static (job, i) => job with { Id = $"wanted-{i}" })]);
+
+        var page = await client.ListPageAsync(new JobFilter { States = [state] });
+
+        Assert.Equal(wanted.Select(static (_, i) => $"wanted-{i}"), page.Jobs.Select(static job => job.Id));
+        Assert.Equal((wanted.Length, ""), (page.Scanned, page.NextPageToken));
+    });
+
+    [Fact]
+    public void A_count_by_state_and_type_sees_each_job_once() => Simulator.World.Play(async script =>
+    {
+        // More jobs than one scan of the engine keeps, and a job that has left a stale ticket behind.
+        var (client, later) = (script.Client, Job with { Delay = TimeSpan.FromHours(1) });
+        await client.SubmitAsync(later with { Id = "moved" });
+        await client.RescheduleAsync("moved", TimeSpan.FromHours(2));
+        await client.SubmitManyAsync([.. Enumerable.Repeat(later, 4_200)]);
+
+        Assert.Equal(4_201, (await client.CountAsync(new() { States = [JobState.Scheduled], Type = "t" })).Total);
+    });
+
+    [Fact]
+    public void Retrying_running_and_prefetched_jobs_are_told_apart() => Simulator.World.Play(async script =>
+    {
+        var client = script.Client;
+        var never = new TaskCompletionSource<JobResult>();
+        var options = script.WorkerOptions with { Slots = 1, Prefetch = 2 };
+        _ = new JobWorker(options, async (job, _) => job.Id switch
+        {
+            "retrying" => JobResult.Retry("no"),
+            "permanent" => JobResult.Fail("no"),
+            "exhausted" => JobResult.Retry("no"),
+            _ => await never.Task,
+        }).RunAsync(CancellationToken.None);
+        await client.SubmitManyAsync(
+        [
+            Job with { Id = "scheduled", Delay = TimeSpan.FromHours(1) },
+            Job with { Id = "retrying", Retry = new() { Delays = [TimeSpan.FromHours(1)] } },
+            Job with { Id = "permanent" }, Job with { Id = "exhausted", Retry = new() { MaxAttempts = 1 } },
+            Job with { Id = "running" }, Job with { Id = "next-1" }, Job with { Id = "next-2" },
+        ]);
+        await Task.Delay(TimeSpan.FromSeconds(5), script.Time, CancellationToken.None);
+
+        await FindsAsync(script, new() { States = [JobState.Scheduled], WithoutFailed = true }, "scheduled");
+        await FindsAsync(script, new() { States = [JobState.Scheduled], Failed = true }, "retrying");
+        await FindsAsync(script, new() { Running = true }, "running");
+        await FindsAsync(script, new() { Prefetched = true }, "next-1", "next-2");
+        await FindsAsync(script, new() { WithoutFailed = true }, "scheduled", "running", "next-1", "next-2");
+        Assert.True((await client.GetAsync("permanent")).HasFailedPermanently);
+        Assert.False((await client.GetAsync("exhausted")).HasFailedPermanently);
+        var group = Assert.Single((await client.CountErrorsAsync(new() { Failed = true })).Errors);
+        Assert.Equal((3, 1), (group.Count, group.FailedPermanently));
+        var error = await Assert.ThrowsAsync<SchedException>(
+            () => client.CountAsync(new() { Running = true, Prefetched = true }));
+        Assert.Equal("filter.prefetched", Assert.Single(error.Fields).Path);
+    });
+
+    // A filter by type is counted by a search, and a filter without it from the counters.
+    private static async Task FindsAsync(ScriptContext script, JobFilter filter, params string[] ids)
+    {
+        Assert.Equal(ids, (await script.Client.ListPageAsync(filter)).Jobs.Select(static job => job.Id));
+        Assert.Equal(ids.Length, (await script.Client.CountAsync(filter)).Total);
+        Assert.Equal(ids.Length, (await script.Client.CountAsync(filter with { Type = "t" })).Total);
+    }
+}
