@@ -17,6 +17,7 @@ internal static class BenchCommand
         ["fleet"] = new(IdleFleet.MeasureAsync, "--workers", "--secs"),
         ["tenants"] = new(TenantIsolationBenchmark.MeasureAsync, "--jobs", "--ready"),
         ["hold"] = new(ScheduleFootprintBenchmark.MeasureAsync, "--schedules"),
+        ["dashboard"] = new(DashboardBenchmark.MeasureAsync, "--jobs", "--keys", "--schedules"),
         ["year"] = new(YearSoakTest.MeasureAsync, "--days"),
         ["waiting"] = new(WaitingJobs.MeasureAsync, "--jobs", "--fill-mins", "--spike"),
     };

@@ -20,6 +20,8 @@ const string Usage = """
       fleet [--workers 2000] [--secs 60]    overhead of idle workers
       tenants [--jobs 200] [--ready 100000] one tenant's latency during another tenant's spike
       hold [--schedules 1000000]            memory per schedule
+      dashboard [--jobs 1000000] [--keys 100000] [--schedules 10000]
+          Response times of the dashboard's views and tabs, three requests each.
       year [--days 365]                     soak test with daily restarts, clock skew and address changes
       waiting [--jobs 100000000] [--fill-mins 60] [--spike 1000000]
     WORKERS: [--lead-secs 10] [--workers 3] [--slots 16] [--prefetch N] [--limit-secs 120]

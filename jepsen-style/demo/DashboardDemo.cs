@@ -9,9 +9,9 @@ namespace Sched.JepsenStyle.Demo;
 
 /// <summary>
 /// Fills a cluster with three weeks of activity from a sample shop, to show off the dashboard: successful and failed
-/// nightly runs, an SMTP outage this morning, and a hung run. The clock starts in the past and jumps from event to
-/// event. A single node runs this replay, because several nodes would have to agree on the time after each jump. Two
-/// more nodes then join, and the cluster runs until the demo is stopped.
+/// nightly runs, an SMTP outage this morning, a hung run, and the data of <see cref="SaasWorkload"/>. The clock starts
+/// in the past and jumps from event to event. A single node runs this replay, because several nodes would have to agree
+/// on the time after each jump. Two more nodes then join, and the cluster runs until the demo is stopped.
 /// </summary>
 internal sealed class DashboardDemo(HarnessRun harness, LocalCluster cluster, ShopClock clock) : IDisposable
 {
@@ -25,6 +25,8 @@ internal sealed class DashboardDemo(HarnessRun harness, LocalCluster cluster, Sh
 
     private readonly SchedClient _client = cluster.NewClient();
     private int _orders = 1_048_000;
+
+    private SaasWorkload Saas => new(_client);
 
     public static async Task<bool> TellAsync(HarnessRun harness, CancellationToken cancellation)
     {
@@ -73,9 +75,14 @@ internal sealed class DashboardDemo(HarnessRun harness, LocalCluster cluster, Sh
             }
 
             await SettleAsync(cancellation);
+            if (time > clock.Present.AddHours(-2))
+            {
+                await RenderInvoicesAsync(cancellation);
+            }
 
             if (time == clock.Present.AddDays(-1))
             {
+                await Saas.PutDigestsAsync(cancellation);
                 await _client.Schedules.PauseAsync(
                     "price-import", "The supplier sends wrong prices until 4 January.", cancellation);
             }
@@ -89,6 +96,30 @@ internal sealed class DashboardDemo(HarnessRun harness, LocalCluster cluster, Sh
             cluster.Restart(node);
             await cluster.AddMemberAsync(node, cancellation);
         }
+
+        await StartSaasWorkAsync(cancellation);
+    }
+
+    // Waits for the jobs to finish, because a clock jump would add to their duration.
+    private async Task RenderInvoicesAsync(CancellationToken cancellation)
+    {
+        await Saas.RenderInvoicesAsync(4, cancellation);
+        while ((await _client.Admin.ListQueuesAsync(cancellation))
+            .Any(static queue => queue.Name == SaasWorkload.Invoices && queue.Ready + queue.Running > 0))
+        {
+            await Task.Delay(Pause, cancellation);
+        }
+    }
+
+    // The second import and the largest tenant's backlog each last about a quarter of an hour.
+    private async Task StartSaasWorkAsync(CancellationToken cancellation)
+    {
+        var limits = new QueueLimits { Rate = new RateLimit { Count = 10 } };
+        await _client.Admin.PutQueueAsync(SaasWorkload.Imports, new QueuePolicy { Limits = limits }, cancellation);
+        await Saas.ImportAsync("import-leads.csv", rows: 40, cancellation);
+        await Saas.ImportAsync("import-contacts.csv", rows: 9_000, cancellation);
+        await Saas.PlaceOrdersAsync(first: 1, count: 30, cancellation);
+        await Saas.SyncContactsAsync(2_000, cancellation);
     }
 
     /// <summary>

@@ -1,16 +1,20 @@
 using Sched.Sdk;
+using Sched.Tests.Nodes;
 
 namespace Sched.JepsenStyle.Demo;
 
 /// <summary>The shop's workers and their simulated failures.</summary>
 internal sealed class ShopWorkers(IReadOnlyList<string> endpoints, ShopClock clock)
 {
+    private static readonly string[] SaasQueues =
+        [SaasWorkload.Checkout, SaasWorkload.Crm, SaasWorkload.Digests, SaasWorkload.Imports, SaasWorkload.Invoices];
+
     private static readonly (string Name, int Slots, string[] Queues)[] Fleet =
     [
         ("mail-1", 32, ["mail", "campaigns"]), ("mail-2", 32, ["mail", "campaigns"]),
         ("shop-1", 64, ["orders", "default"]), ("shop-2", 64, ["orders", "default"]), ("pay-1", 16, ["payments"]),
         ("billing-1", 8, ["billing", "reports"]), ("db-1", 4, ["db"]), ("wh-1", 16, ["erp", "warehouse"]),
-        ("search-1", 24, ["search", "images"]),
+        ("search-1", 24, ["search", "images"]), ("saas-1", 16, SaasQueues),
     ];
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
@@ -30,6 +34,13 @@ internal sealed class ShopWorkers(IReadOnlyList<string> endpoints, ShopClock clo
     private async ValueTask<JobResult> DoAsync(JobContext job, CancellationToken stop)
     {
         var ago = clock.Present - clock.Now;
+        if (SaasQueues.Contains(job.Queue) && job.Schedule.Length == 0)
+        {
+            var (duration, error) = SaasWorkload.OutcomeOf(job.Type, job.Payload, ago < TimeSpan.FromMinutes(55));
+            await Task.Delay(duration, stop);
+            return error is null ? JobResult.Success() : JobResult.Fail(error);
+        }
+
         switch (job.Type)
         {
             case "backup-database":

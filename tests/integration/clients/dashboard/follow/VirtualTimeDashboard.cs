@@ -18,7 +18,7 @@ internal sealed class VirtualTimeDashboard : IAsyncDisposable
 {
     public static readonly DateTimeOffset Start = new(2026, 3, 24, 20, 0, 0, TimeSpan.Zero);
 
-    private readonly string _session = Guid.NewGuid().ToString();
+    private readonly Dictionary<string, string> _sessions = [];
     private SchedTest _sched = null!;
     private WebApplication _web = null!;
     private HttpUser _user = null!;
@@ -26,6 +26,8 @@ internal sealed class VirtualTimeDashboard : IAsyncDisposable
     public SchedClient Client => _sched.Services.GetRequiredService<SchedClient>();
 
     public TestNode Node => _sched.Services.GetRequiredService<TestNode>();
+
+    public Uri Address => new(_web.Urls.Single());
 
     private static CancellationToken Stop => TestContext.Current.CancellationToken;
 
@@ -41,7 +43,7 @@ internal sealed class VirtualTimeDashboard : IAsyncDisposable
         dashboard._web = builder.Build();
         dashboard._web.MapSched("", dashboard.Client, options);
         await dashboard._web.StartAsync(Stop);
-        dashboard._user = new HttpUser(new Uri(dashboard._web.Urls.Single()));
+        dashboard._user = new HttpUser(dashboard.Address);
         return dashboard;
     }
 
@@ -55,10 +57,11 @@ internal sealed class VirtualTimeDashboard : IAsyncDisposable
     /// <summary>Waits for the queue's next job, and leases it.</summary>
     public async Task<LeasedJob> LeaseAsync(string queue)
     {
+        _sessions.TryAdd(queue, Guid.NewGuid().ToString());
         var request = new PollJobsRequest
         {
             Queue = queue,
-            Session = _session,
+            Session = _sessions[queue],
             Worker = "w",
             SessionTtl = Duration.FromTimeSpan(TimeSpan.FromHours(12)),
         };
@@ -73,11 +76,17 @@ internal sealed class VirtualTimeDashboard : IAsyncDisposable
     public async Task<string> RunAsync(string queue, string? error = null)
     {
         var job = await LeaseAsync(queue);
+        await AckAsync(job, error);
+        return job.Id;
+    }
+
+    /// <summary>Reports a success, or else a permanent failure with the given error.</summary>
+    public async Task AckAsync(LeasedJob job, string? error)
+    {
         var ack = error is null
             ? new AckLeaseRequest { Lease = job.Lease, Success = ByteString.Empty }
             : new AckLeaseRequest { Lease = job.Lease, Fail = error };
         await Workers.AckLeaseAsync(ack, cancellationToken: Stop);
-        return job.Id;
     }
 
     /// <summary>Interrupts the queue's next job, which makes an at-most-once job UNKNOWN.</summary>
