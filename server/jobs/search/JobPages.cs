@@ -22,6 +22,10 @@ internal sealed class JobPages(Replica node)
     // The number of jobs examined per step. Each step takes the engine lock once and reads its jobs in one batch.
     private const int RunsTogether = 128;
 
+    // The steps that a page takes even if time is up, as it is on a node's first request: one for unfinished jobs and
+    // one for finished jobs. A short list therefore never starts with an empty page.
+    private const int StepsMin = 2;
+
     // The soft limit on a page's size. It leaves room for one more job within the message size limit.
     private const int BytesMax = FieldValidator.MessageBytesMax / 2;
 
@@ -69,8 +73,10 @@ internal sealed class JobPages(Replica node)
         var page = new ListJobsResponse();
         var since = node.Time.GetTimestamp();
         var bytes = 0;
-        while (!IsFull() && search.Place is not null && search.LookedAt < LookedAtMax
-            && node.Time.GetElapsedTime(since) < TimeMax)
+        for (var steps = 0;
+            !IsFull() && search.Place is not null && search.LookedAt < LookedAtMax
+                && (steps < StepsMin || node.Time.GetElapsedTime(since) < TimeMax);
+            steps++)
         {
             foreach (var job in await search.NextAsync(RunsTogether))
             {

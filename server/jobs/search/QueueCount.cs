@@ -32,7 +32,7 @@ internal sealed class QueueCount(Replica node, JobCondition condition)
         {
             foreach (var view in node.Host.Read(engine => Array.ConvertAll(some, engine.Queues.Get)))
             {
-                Add(in view, Math.Min(view.Leased, prefetched.GetValueOrDefault(view.Number)));
+                Add(in view, Math.Min(view.Leased, prefetched.GetValueOrDefault(view.Number).Prefetched));
             }
 
             await Task.Yield();

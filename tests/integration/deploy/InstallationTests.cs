@@ -58,7 +58,7 @@ public sealed class InstallationTests(ITestOutputHelper output) : IAsyncLifetime
         var begin = Stopwatch.GetTimestamp();
 
         await _machines[0].RunAsync(page.Scripts("Deploy")[0]);
-        using var worker = _machines[0].Start(page.Scripts("Quick start")[1]);
+        using var worker = _machines[0].Start(page.Scripts("Quick start")[2]);
         await worker.WaitForOutputAsync("hello from hello\n");
 
         output.WriteLine($"From nothing to the first job: {Stopwatch.GetElapsedTime(begin).TotalSeconds:F1} s.");
