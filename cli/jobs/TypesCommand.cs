@@ -56,12 +56,13 @@ internal static class TypesCommand
         }));
         var length = TimeText.Show((stats.Current.To - stats.Current.From).ToTimeSpan());
         printer.Hint($"Values are for the last {length}, and in parentheses for the {length} before.\n"
-            + "FAILURE RATE counts the attempts of finished jobs. P50 and P95 are durations.");
+            + "FAILURE RATE is the share of attempts that failed, among succeeded and dead jobs.\n"
+            + "P50 and P95 are durations of successful attempts. RETRYING is the current count.");
         foreach (var (name, window) in new[] { ("last", stats.Current), ("previous", stats.Previous) })
         {
             if (window.SampleSize < window.Jobs)
             {
-                printer.Hint($"~ The {name} {length} is a sample: {Count(window.SampleSize)} of "
+                printer.Hint($"~ Values for the {name} {length} are from a sample: {Count(window.SampleSize)} of "
                     + $"{Count(window.Jobs, "job")}. Rare types may be missing.");
             }
 

@@ -10,7 +10,7 @@ namespace Sched.Dashboard;
 public sealed record BulkAction(string Word, string Format, string Consequence, IReadOnlyList<JobState> States)
 {
     public static BulkAction Requeue { get; } = new(
-        "requeue", "Run {0} again", "Each job gets a new set of attempts.",
+        "requeue", "Requeue {0}", "Each job gets a new set of attempts.",
         [JobState.Scheduled, JobState.Ready, JobState.Dead, JobState.Unknown]);
 
     public static BulkAction Move { get; } = new(

@@ -27,7 +27,7 @@ public sealed record ErrorGroup(JobErrors Error, string Where)
     public bool SuggestsRequeue => Again == 0 && Error.FailedPermanently < Dead;
 
     /// <summary>A summary by state, such as <c>61 retrying, 22 dead, 3 unknown</c>.</summary>
-    public string Fate => Error.FailedPermanently == Error.Count ? "All failed permanently"
+    public string Fate => Error.FailedPermanently == Error.Count ? "All dead, non-retryable"
         : Dead == Error.Count ? "All dead"
         : string.Join(", ", new[] { (Again, "retrying"), (Dead, "dead"), (Unknown, "unknown"), (Expired, "expired") }
             .Where(static part => part.Item1 > 0)

@@ -13,7 +13,7 @@ public sealed record JobTab(string Word, string Label, string Description, JobFi
         "", "All", "Unfinished jobs first, then the most recently finished.", new());
 
     public static JobTab Scheduled { get; } = new(
-        "scheduled", "Scheduled", "Due later. Jobs that wait for a retry are under Retrying.",
+        "scheduled", "Scheduled", "Due later. Jobs waiting for a retry are under Retrying.",
         new() { States = [JobState.Scheduled], WithoutFailed = true });
 
     public static JobTab Prefetched { get; } = new(
@@ -38,7 +38,7 @@ public sealed record JobTab(string Word, string Label, string Description, JobFi
             new() { States = [JobState.Leased], Running = true }),
         Retrying,
         Of(JobState.Succeeded, "Most recently finished first, within each queue's retention."),
-        Of(JobState.Dead, "Out of attempts, or failed permanently. They run again only if you requeue them."),
+        Of(JobState.Dead, "Out of attempts, or the error was non-retryable. They run again only if you requeue them."),
         Of(JobState.Unknown, "Their worker was lost, so they may or may not have run."),
         Of(JobState.Expired, "They did not start before their start deadline."),
         Of(JobState.Cancelled, "Cancelled, or replaced by a newer job with the same unique key."),

@@ -35,7 +35,7 @@ public static class QueueProperties
         if (queue.Retry is { } retry)
         {
             var time = queue.RetryWindow is { } span ? $", for {DurationFormat.Short(span)}" : "";
-            yield return ("Attempts", $"{NumberText.Count(retry.MaxAttempts)}{time}");
+            yield return ("Max attempts", $"{NumberText.Count(retry.MaxAttempts)}{time}");
         }
 
         yield return ("Run timeout", SpanOf(queue.RunTimeout, "none"));

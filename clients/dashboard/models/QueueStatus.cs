@@ -33,7 +33,7 @@ public sealed record QueueStatus(string Shape, string Color, string Text)
         return queue.Ready == 0 ? quiet
             : queue.Workers == 0 ? new QueueStatus("late", "late", WaitReasons.NoWorker(queue.Name))
             : queue.Limits?.MaxConcurrency is { } limit && queue.Leased >= limit
-                ? new QueueStatus("", "", $"At its limit of {NumberText.Count(limit, "job")}.")
+                ? new QueueStatus("", "", $"At its concurrency limit of {NumberText.Count(limit, "job")}.")
             : queue.Throttled == queue.Ready
                 ? quiet with { Text = $"{quiet.Text} {UserText.WithoutCommand(queue.WaitReason)}".Trim() }
             : queue.WaitReason.Length > 0 ? new QueueStatus("late", "late", UserText.WithoutCommand(queue.WaitReason))

@@ -69,12 +69,12 @@ public sealed record RunComparison(JobInfo Bad, JobInfo? Good)
         var text = new StringBuilder($"{title}\n{sentence}\n\n");
         foreach (var (name, good, bad) in Causes.Concat(Ends))
         {
-            text.Append(good == bad ? $"{name}: {bad}\n" : $"{name}: {bad}, but {good} when it worked\n");
+            text.Append(good == bad ? $"{name}: {bad}\n" : $"{name}: {bad}, but {good} when it succeeded\n");
         }
 
         foreach (var (name, good, bad) in Texts.Where(static each => each.IsDifferent))
         {
-            Add($"{name} when it worked", LineDiff.Of(good, bad));
+            Add($"{name} when it succeeded", LineDiff.Of(good, bad));
             Add($"{name} when it failed", LineDiff.Of(bad, good));
         }
 

@@ -22,12 +22,12 @@ public static class ScheduleProperties
 
         if (job.Retry is { } retry)
         {
-            yield return ("Attempts", NumberText.Count(retry.MaxAttempts));
+            yield return ("Max attempts", NumberText.Count(retry.MaxAttempts));
         }
 
         yield return ("Missed runs", rules.Misfire switch
         {
-            Misfire.Skip => "it is skipped",
+            Misfire.Skip => "missed runs are skipped",
             Misfire.All => "all missed runs start",
             _ => "the last missed run starts as soon as possible",
         });

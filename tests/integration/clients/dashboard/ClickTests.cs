@@ -51,7 +51,7 @@ IClassFixture<Browser>
         await DoAsync(
             "Each last workday at 17:00 in Berlin.", "Saved: monthly.", "Schedules", "New schedule…", "Name=monthly",
             "When:month", "Day of the month:LW", "Time=17:00", "Time zone=Europe/Berlin", "Job type=good", "Save");
-        await DoAsync("Run all of a kind again.", "requeued", "Run again…", "Run 1 job again");
+        await DoAsync("Run all of a kind again.", "requeued", "Requeue…", "Requeue 1 job");
 
         Assert.Equal("Europe/Berlin", (await node.Client.Schedules.GetAsync("monthly", Stop)).Request.Times.TimeZone);
         end.SetResult();

@@ -41,7 +41,7 @@ public sealed class CompareTests(DashboardNode node) : IClassFixture<DashboardNo
         Assert.Contains("<ins>1911 orders</ins>", html, StringComparison.Ordinal);
         Assert.Contains("<del>order 17 has no number</del>", html, StringComparison.Ordinal);
         Assert.DoesNotContain("<del>page 1</del>", html, StringComparison.Ordinal);
-        Assert.Contains("Worker version: 4.18.1, but 4.18.0 when it worked", text, StringComparison.Ordinal);
+        Assert.Contains("Worker version: 4.18.1, but 4.18.0 when it succeeded", text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -109,8 +109,8 @@ public sealed partial class DashboardPageTests(DashboardNode node) : IClassFixtu
         Assert.DoesNotContain($"/jobs/{Uri.EscapeDataString($"{Name}/a")}", html, StringComparison.Ordinal);
         Assert.Contains($"/batches/{Uri.EscapeDataString(Name)}", DashboardNode.LinksOf(html));
         Assert.Contains(
-            $"href=\"{path}\"", await node.ReadAsync($"/jobs/{Uri.EscapeDataString($"{Name}/a")}"),
-            StringComparison.Ordinal);
+            $"/batches/{Uri.EscapeDataString(Name)}",
+            DashboardNode.LinksOf(await node.ReadAsync($"/jobs/{Uri.EscapeDataString($"{Name}/a")}")));
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class DeadJobsTests(DashboardNode node) : IClassFixture<DashboardN
         await node.Client.SubmitManyAsync([good with { Type = "write" }, good with { Type = "write" }, good], Stop);
 
         await ShowsAsync(
-            "One issue needs attention", "2 × disk full write in mixed", "All failed permanently.", "Run again…");
+            "One issue needs attention", "2 × disk full write in mixed", "All dead, non-retryable.", "Requeue…");
 
         isFull = false;
         await foreach (var job in node.Client.ListAsync(new JobFilter { Failed = true }, cancellationToken: Stop))

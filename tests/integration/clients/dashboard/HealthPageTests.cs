@@ -25,7 +25,7 @@ public sealed class HealthPageTests(DashboardNode node) : IClassFixture<Dashboar
         await WorkAsync("2.0", JobResult.Fail("No rates."), static found => found.HasLastRunFailed);
 
         var text = DashboardNode.TextOf(await node.ReadAsync("/schedule-health"));
-        Assert.Contains("One schedule is failing Changed just before one of them failed: workers 1.0 → 2.0.", text,
+        Assert.Contains("One schedule is failing This changed just before one of them failed: workers 1.0 → 2.0.", text,
             StringComparison.Ordinal);
         Assert.Matches("tax-rates .*Failing since .* Changed just before: workers 1.0 → 2.0. The worst 1 of 2. ", text);
 

@@ -20,7 +20,7 @@ public sealed class OpenDashboardTests(AuthCluster cluster, Browser browser)
         await cluster.Admin.RevokeTokensAsync("short-stay");
         await window.ArrivesAtAsync("/login");
         Assert.StartsWith("?to=", new Uri(window.Page.Url).Query, StringComparison.Ordinal);
-        await window.Page.GetByLabel("With a token").FillAsync(await cluster.TokenAsync("again", V1.Role.Operate));
+        await window.Page.GetByLabel("API token").FillAsync(await cluster.TokenAsync("again", V1.Role.Operate));
         await window.Page.Keyboard.PressAsync("Enter");
 
         await window.ArrivesAtAsync("/schedules");
@@ -66,7 +66,7 @@ public sealed class OpenDashboardTests(AuthCluster cluster, Browser browser)
     private async Task<Window> OpenAsync(string secret, string path, Uri? page = null)
     {
         var window = await browser.OpenAsync(new Uri(page ?? cluster.Pages[0], path));
-        await window.Page.GetByLabel("With a token").FillAsync(secret);
+        await window.Page.GetByLabel("API token").FillAsync(secret);
         await window.Page.Keyboard.PressAsync("Enter");
         await window.ArrivesAtAsync(path);
         return window;

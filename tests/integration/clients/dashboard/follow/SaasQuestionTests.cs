@@ -40,7 +40,7 @@ public sealed class SaasQuestionTests(Browser browser) : IClassFixture<Browser>,
 
         // What is tenant "acme" waiting for?
         await FollowAsync(page, "/acme");
-        await Assertions.Expect(RowOf(page, SaasWorkload.Crm)).ToContainTextAsync("The key's rate limit");
+        await Assertions.Expect(RowOf(page, SaasWorkload.Crm)).ToContainTextAsync("the key's rate limit");
 
         // What happened to order 17?
         await FollowAsync(page, "/order-17", "order-17");
