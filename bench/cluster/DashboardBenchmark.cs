@@ -136,7 +136,7 @@ internal static partial class DashboardBenchmark
         var mark = path.Contains('?', StringComparison.Ordinal) ? '&' : '?';
         for (var i = 0; i < Requests; i++)
         {
-            var address = new Uri(i == Requests - 1 ? path : $"{path}{mark}request={i}", UriKind.Relative);
+            var address = new Uri(i == Requests - 1 ? path : $"{path}{mark}request{i}=", UriKind.Relative);
             var start = TimeProvider.System.GetTimestamp();
             using var response = await http.GetAsync(address, cancellation);
             times[i] = (long)TimeProvider.System.GetElapsedTime(start).TotalMilliseconds;

@@ -69,7 +69,7 @@ internal static class QueueKeysCommand
 
         if (backlog.IsSample)
         {
-            printer.Hint("This is a sample: the cluster has too many keys to scan them all. Find a key with --key.");
+            printer.Hint("This is a sample, so keys may be missing. Find a key with --key.");
         }
         else if (backlog.TotalKeys > backlog.Keys.Count)
         {

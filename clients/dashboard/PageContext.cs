@@ -130,7 +130,7 @@ public sealed record PageContext
         Request.Target.Split('?')[0],
         Request.Query.Where(word => word.Key != "namespace" && !FlashMessage.Words.Contains(word.Key)
                 && !Array.Exists(words, other => other.Name == word.Key))
-            .Select(static word => (word.Key, word.Value.ToString())).Concat(words));
+            .SelectMany(static word => word.Value.Select(value => (word.Key, value ?? ""))).Concat(words));
 
     /// <summary>A query parameter; empty if it is absent.</summary>
     public string Word(string name) => Request.Query[name].ToString();

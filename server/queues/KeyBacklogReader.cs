@@ -56,10 +56,12 @@ internal sealed class KeyBacklogReader(Replica node)
         var described = new List<KeyBacklog>();
         foreach (var key in keys)
         {
-            described.Add(await DescribeAsync(key, request.Key, context));
+            var head = node.Host.Read(engine => engine.Queues.OldestOfKey(key));
+            response.IsSample |= head.IsBeyondScan && request.Key.Length == 0;
+            described.Add(await DescribeAsync(key, head, request.Key, context));
         }
 
-        // A key has no name if its last ready job has started since the scan.
+        // A key has no name if its last ready job has started since the scan, or if none of its jobs was found.
         response.TotalKeys -= described.RemoveAll(static key => key.Key.Length == 0);
         response.Keys.Add(described.OrderByDescending(static key => key.Ready)
             .ThenBy(static key => key.Key, StringComparer.Ordinal)
@@ -153,10 +155,9 @@ internal sealed class KeyBacklogReader(Replica node)
         }
     }
 
-    private async Task<KeyBacklog> DescribeAsync(KeyView key, string knownName, Context context)
+    private async Task<KeyBacklog> DescribeAsync(KeyView key, KeyHead head, string knownName, Context context)
     {
-        var (queue, head, hold) = node.Host.Read(engine =>
-            (engine.Queues.Get(key.Queue), engine.Queues.OldestOfKey(key), engine.Queues.HoldOfKey(key)));
+        var (queue, hold) = node.Host.Read(engine => (engine.Queues.Get(key.Queue), engine.Queues.HoldOfKey(key)));
         var job = await JobOfAsync(head);
         var idle = context.Idle.GetValueOrDefault(key.Number);
         var workers = context.Workers.GetValueOrDefault(key.Queue);

@@ -88,7 +88,8 @@ internal sealed class NextRunChecker(
                 ShellCommand.For(_queue.Name, schedule.Namespace, "queue resume"));
         }
 
-        if (Spike().Of(_queue.Ready) is not { } time || node.Runtime.NowMs + time.TotalMilliseconds <= nextMs)
+        if (_queue.Ready == 0 || Spike().Of(_queue.Ready) is not { } time
+            || node.Runtime.NowMs + time.TotalMilliseconds <= nextMs)
         {
             return Yes($"Queue {_queue.Name} is dispatching jobs.");
         }

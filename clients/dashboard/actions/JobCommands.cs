@@ -67,6 +67,11 @@ internal static class JobCommands
         var (query, operations) = (new JobListQuery(view), view.Client.BulkOperations);
         var filter = action.Narrow(query) ?? throw new SchedException(
             ErrorCode.InvalidArgument, "", $"Cannot {action.Word} the jobs on the tab '{query.Tab.Label}'.");
+        if (action.IsIrreversible && InputParser.Number(form["count"].ToString()) is { } confirmed)
+        {
+            await CheckCountAsync(view, filter, confirmed);
+        }
+
         var started = await (action.Word switch
         {
             "requeue" => operations.RequeueAsync(
@@ -76,6 +81,19 @@ internal static class JobCommands
             _ => operations.DeleteAsync(filter),
         });
         return query.With(("operation", started.Id));
+    }
+
+    // A dialog can stay open for hours. Some growth is accepted, or a queue that is filling could never be emptied.
+    private static async Task CheckCountAsync(PageContext view, JobFilter filter, long confirmed)
+    {
+        var tally = await JobTally.ReadAsync(view, filter, BulkAction.CountCallsMax);
+        if (tally.Total > 2 * confirmed)
+        {
+            throw new SchedException(
+                ErrorCode.FailedPrecondition, "",
+                $"The filter now matches {tally.Text}, more than twice the {NumberText.Count(confirmed)} that you "
+                + "confirmed. Nothing was changed. Review the list and confirm again.");
+        }
     }
 
     private static async Task<string> OfSelectionAsync(PageContext view, IFormCollection form, string[] ids)

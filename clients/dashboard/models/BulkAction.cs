@@ -9,6 +9,9 @@ namespace Sched.Dashboard;
 /// <param name="States">The states that it applies to.</param>
 public sealed record BulkAction(string Word, string Format, string Consequence, IReadOnlyList<JobState> States)
 {
+    /// <summary>The maximum number of requests for counting the jobs that an action applies to.</summary>
+    public const int CountCallsMax = 4;
+
     public static BulkAction Requeue { get; } = new(
         "requeue", "Requeue {0}", "Each job gets a new set of attempts.",
         [JobState.Scheduled, JobState.Ready, JobState.Dead, JobState.Unknown]);
@@ -33,6 +36,8 @@ public sealed record BulkAction(string Word, string Format, string Consequence, 
 
     /// <summary>The value of the button that starts it.</summary>
     public string Do => $"{Word}-all";
+
+    public bool IsIrreversible => this == Cancel || this == Delete;
 
     public string Describe(string jobs) => string.Format(null, Format, jobs);
 

@@ -17,6 +17,9 @@ public sealed class JobListQuery(PageContext view)
         "error",
     ];
 
+    private static readonly string[] OtherParameters =
+        ["state", "namespace", "after", "ask", "operation", .. FlashMessage.Words];
+
     private static readonly string[] TimeFormats =
         ["yyyy-MM-dd", "yyyy-MM-dd HH:mm", "yyyy-MM-dd HH:mm:ss", "yyyy-MM-dd'T'HH:mm", "yyyy-MM-dd'T'HH:mm:ssK"];
 
@@ -29,7 +32,7 @@ public sealed class JobListQuery(PageContext view)
     /// <summary>True if a condition other than the tab narrows the list.</summary>
     public bool IsNarrow => Given.Any();
 
-    public bool HasTimeRange => Wanted("since") is not null || Wanted("until") is not null;
+    public bool HasTimeRange => ValuesOf("since").Any() || ValuesOf("until").Any();
 
     public JobFilter Filter => JobTab.Find(view.Word("state")) is { } tab
         ? FilterOf(tab)
@@ -46,6 +49,16 @@ public sealed class JobListQuery(PageContext view)
     public JobFilter FilterOf(JobTab tab)
     {
         ArgumentNullException.ThrowIfNull(tab);
+
+        // An ignored condition would widen a bulk action.
+        if (view.Request.Query.Keys.Except([.. Conditions, .. OtherParameters], StringComparer.Ordinal)
+            .FirstOrDefault(name => ValuesOf(name).Any()) is { } unknown)
+        {
+            throw new SchedException(
+                ErrorCode.InvalidArgument, "",
+                $"There is no filter '{UserText.Short(unknown)}'. Use state, {string.Join(", ", Conditions)}.");
+        }
+
         return tab.Filter with
         {
             Queue = Wanted("queue"),
@@ -93,7 +106,12 @@ public sealed class JobListQuery(PageContext view)
     private static SchedException Invalid(string name, string value, string expected) => new(
         ErrorCode.InvalidArgument, "", $"The filter '{name}' cannot be '{UserText.Short(value)}'. Use {expected}.");
 
-    private string? Wanted(string name) => ValuesOf(name).FirstOrDefault();
+    private string? Wanted(string name) => ValuesOf(name).ToArray() switch
+    {
+        [] => null,
+        [var value] => value,
+        var values => throw Invalid(name, string.Join(", ", values), "only one value"),
+    };
 
     // The command line has another time zone, so it gets times in UTC.
     private string OptionValueOf(string name, string value) => name is not ("since" or "until") ? value

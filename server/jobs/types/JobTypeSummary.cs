@@ -7,9 +7,11 @@ namespace Sched.Server.Jobs;
 /// <param name="DurationMs">The duration of the successful attempt; null if the job is dead.</param>
 /// <param name="FailedAttempts">How many of its attempts failed.</param>
 /// <param name="Weight">How many jobs it represents.</param>
-/// <param name="IsPartial">Whether older jobs of its queue and window are no longer retained.</param>
+/// <param name="IsPartial">Whether other jobs of its queue and window were deleted or are no longer retained.</param>
+/// <param name="IsReplaced">Whether a requeue has replaced this outcome, so that its time and attempts are lost.</param>
 internal readonly record struct SampledJob(
-    string Type, long? DurationMs, int FailedAttempts, double Weight = 1, bool IsPartial = false);
+    string Type, long? DurationMs, int FailedAttempts, double Weight = 1, bool IsPartial = false,
+    bool IsReplaced = false);
 
 /// <summary>Estimates the stats of a job type from weighted jobs.</summary>
 internal static class JobTypeSummary
@@ -26,7 +28,7 @@ internal static class JobTypeSummary
             P50 = successes.Length == 0 ? null : Times.ToDuration(PercentileMs(successes, 50)),
             P95 = successes.Length == 0 ? null : Times.ToDuration(PercentileMs(successes, 95)),
             SampleSize = jobs.Length,
-            IsEstimate = Array.Exists(jobs, static job => job.Weight > 1),
+            IsEstimate = Array.Exists(jobs, static job => job.Weight > 1 || job.IsReplaced),
             IsPartial = Array.Exists(jobs, static job => job.IsPartial),
         };
     }

@@ -65,6 +65,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
         // only its dead jobs would remain from that time.
         var expired = read.Where(static each => each.IsExpired).GroupBy(static each => each.Entry.Outcome.Queue)
             .ToDictionary(static queue => queue.Key, static queue => queue.Max(static each => each.Entry.Number));
+        var partial = read.Where(static each => each.Job is null).Select(static each => each.Entry.Outcome.Queue)
+            .ToHashSet();
         var sizes = read.CountBy(static each => each.Entry.Stratum).ToDictionary();
         SampledJob[] jobs =
         [
@@ -73,7 +75,7 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
                 .Select(each => each.Job!.Value with
                 {
                     Weight = scale * each.Entry.Stratum.Population / sizes[each.Entry.Stratum],
-                    IsPartial = from.IsTruncated || expired.ContainsKey(each.Entry.Outcome.Queue),
+                    IsPartial = from.IsTruncated || partial.Contains(each.Entry.Outcome.Queue),
                 }),
         ];
         var window = new StatsWindow
@@ -82,7 +84,7 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
             To = Times.ToTimestamp(epochUnixMs, to.TimeMs),
             Jobs = (long)Math.Round(scale * sample.Population),
             SampleSize = read.Count,
-            IsPartial = from.IsTruncated || expired.Count > 0,
+            IsPartial = from.IsTruncated || partial.Count > 0,
         };
         return (window, jobs);
     }
@@ -165,8 +167,9 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
         var type = JobBody.Read(job.Spec.Body).Type;
         if (entry.Outcome.State != RunState.Succeeded)
         {
-            // If the job was requeued and has finished again, its earlier number of attempts is unknown.
-            return new SampledJob(type, null, end.NumberInCluster == entry.Number ? Math.Max(1, end.Attempts) : 1);
+            return end.NumberInCluster == entry.Number
+                ? new SampledJob(type, null, Math.Max(1, end.Attempts))
+                : new SampledJob(type, null, 1, IsReplaced: true);
         }
 
         var durationMs = end.RunMs > 0 ? end.RunMs : Math.Max(0, end.FinishedMs - end.LeasedMs);

@@ -73,6 +73,27 @@ public sealed class KeyBacklogTests
         Assert.Equal(("acme", 1L, "only"), (key.Key, key.Ready, key.OldestJob));
     });
 
+    [Fact]
+    public void A_key_is_listed_although_many_released_jobs_of_another_key_precede_it() =>
+        Simulator.World.Play(async script =>
+        {
+            await SubmitAsync(script, "default", [.. Enumerable.Repeat("acme", 1_100)]);
+            _ = new JobWorker(script.WorkerOptions with { Slots = 2_000 }, async (job, _) =>
+            {
+                await WaitAsync(script, (job.Id == "last" ? 8 : 4) * Second);
+                return JobResult.Release("busy");
+            }).RunAsync(CancellationToken.None);
+            await WaitAsync(script, Second);
+            await script.Client.SubmitAsync(new JobRequest { Id = "last", Type = "t", Key = "globex" });
+            await WaitAsync(script, Second);
+            await script.Client.Admin.PauseQueueAsync("default");
+            await WaitAsync(script, 10 * Second);
+
+            var backlog = await ReadAsync(script, new());
+
+            Assert.Equal([("acme", 1_100L), ("globex", 1L)], backlog.Keys.Select(static key => (key.Key, key.Ready)));
+        });
+
     [Theory]
     [InlineData(1, false)]
     [InlineData(8, false)]

@@ -3,8 +3,9 @@ namespace Sched.Engine;
 /// <summary>Reports the backlog of fairness keys. Nothing here changes the state.</summary>
 internal sealed partial class ReadyRuns
 {
-    // How many tickets of one subqueue to examine in the search for a key's oldest run.
-    private const int TicketsPerKeyLook = 1_024;
+    // How many tickets of one subqueue to examine in the search for a key's oldest run. It is under a millisecond of
+    // work, and covers the jobs that many workers release at once.
+    private const int TicketsPerKeyLook = 16_384;
 
     /// <inheritdoc cref="QueueQueries.ListKeys"/>
     public int ListKeys(uint space, int from, int keysMax, List<KeyView> into)
@@ -57,7 +58,7 @@ internal sealed partial class ReadyRuns
             FindOlder(line, key.Number, ref oldest);
         }
 
-        return oldest;
+        return oldest with { IsBeyondScan = oldest.Seq == 0 };
     }
 
     private void FindOlder(int line, long number, ref KeyHead oldest)
@@ -104,4 +105,5 @@ public readonly record struct KeyView(uint Queue, long Number, long Ready, long 
 /// <param name="Seq">The run; 0 if none was found.</param>
 /// <param name="DueMs">The run's due time.</param>
 /// <param name="IsReady">False if the search found only runs that have left the backlog.</param>
-public readonly record struct KeyHead(long Seq, long DueMs, bool IsReady);
+/// <param name="IsBeyondScan">True if the key has ready runs, but the bounded search found none.</param>
+public readonly record struct KeyHead(long Seq, long DueMs, bool IsReady, bool IsBeyondScan = false);

@@ -17,7 +17,7 @@ public sealed partial class DashboardPageTests(DashboardNode node) : IClassFixtu
     [
         "/", "/jobs", "/jobs?state=errors", "/schedules", "/schedule-health", "/timeline", "/edit", "/queues",
         "/workers", "/job-types", "/?range=7d",
-        "/nodes", "/access", "/search?q=a",
+        "/nodes", "/access", "/search?q=a", "/search?q=a%09b",
     ];
 
     [Theory]

@@ -57,18 +57,53 @@ public sealed partial class JobListTests(DashboardNode node) : IClassFixture<Das
     }
 
     [Theory]
-    [InlineData("state", "asleep")]
-    [InlineData("since", "yesterday-ish")]
-    [InlineData("label", "no-value")]
-    [InlineData("queue", "misspelt")]
-    public async Task An_invalid_filter_is_named_and_starts_no_bulk_operation(string name, string value)
+    [InlineData("state=asleep", "asleep")]
+    [InlineData("since=yesterday-ish", "yesterday-ish")]
+    [InlineData("label=no-value", "no-value")]
+    [InlineData("queue=misspelt", "misspelt")]
+    [InlineData("maybe-duplicated=true", "maybe-duplicated")]
+    [InlineData("type=first&type=second", "first, second")]
+    public async Task An_invalid_filter_is_named_and_starts_no_bulk_operation(string query, string value)
     {
-        var path = $"/jobs?{name}={value}";
+        var path = $"/jobs?{query}";
 
         Assert.Matches($"(?s)role=\"alert\".*{value}", await node.ReadAsync(path));
         var (status, _, _) = await node.AskAsync(
             HttpMethod.Post, path, [("Origin", node.Address.GetLeftPart(UriPartial.Authority))], ("do", "delete-all"));
         Assert.True(status is HttpStatusCode.Conflict or HttpStatusCode.NotFound, $"{status}");
+    }
+
+    [Theory]
+    [InlineData("cancel")]
+    [InlineData("delete")]
+    public async Task An_irreversible_action_is_rejected_if_far_more_jobs_match_than_were_confirmed(string action)
+    {
+        var (job, path) = (new JobRequest { Type = "t", Queue = $"grows-{action}" }, $"/jobs?queue=grows-{action}");
+        await node.Client.SubmitAsync(job, Stop);
+        var count = ConfirmedCount().Match(await node.ReadAsync($"{path}&ask={action}")).Groups[1].Value;
+        await node.Client.SubmitManyAsync([job, job], Stop);
+
+        var (status, _, _) = await node.AskAsync(
+            HttpMethod.Post, path, [("Origin", node.Address.GetLeftPart(UriPartial.Authority))],
+            ("do", $"{action}-all"), ("count", count));
+
+        Assert.Equal(("1", HttpStatusCode.Conflict), (count, status));
+        Assert.Equal(3, (await IdsAsync($"{path}&state=ready")).Length);
+        var next = await node.PressAsync(path, ("do", $"{action}-all"), ("count", "2"));
+        Assert.Contains("operation=", next, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_action_on_a_selection_keeps_a_filter_with_two_labels()
+    {
+        var labels = new Dictionary<string, string> { ["a"] = "1", ["b"] = "2" };
+        var job = new JobRequest { Type = "t", Queue = "labels", Labels = labels };
+        await node.Client.SubmitManyAsync([job with { Id = "labels-gone" }, job with { Id = "labels-left" }], Stop);
+
+        var next = await node.PressAsync(
+            "/jobs?state=ready&label=a%3D1&label=b%3D2", ("do", "cancel"), ("id", "labels-gone"));
+
+        Assert.Equal(["labels-left"], await IdsAsync(next));
     }
 
     [Theory]
@@ -161,6 +196,9 @@ public sealed partial class JobListTests(DashboardNode node) : IClassFixture<Das
 
     [GeneratedRegex("name=\"id\" value=\"([^\"]*)")]
     private static partial Regex SelectedId();
+
+    [GeneratedRegex("name=\"count\" value=\"([^\"]*)")]
+    private static partial Regex ConfirmedCount();
 
     [GeneratedRegex(@"Skipped 1 unknown|\b1 skipped")]
     private static partial Regex SkippedOne();

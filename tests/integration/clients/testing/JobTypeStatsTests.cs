@@ -72,6 +72,30 @@ public sealed class JobTypeStatsTests
     }
 
     [Fact]
+    public async Task Requeued_jobs_make_the_stats_an_estimate_and_deleted_jobs_a_lower_bound()
+    {
+        await using var sched = await StartAsync();
+        var client = sched.Services.GetRequiredService<SchedClient>();
+        var requeued = await EnqueueAsync(sched, new Try("is requeued", Failures: 2));
+        var deleted = await EnqueueAsync(sched, new Try("is deleted", Failures: 0));
+        await sched.AdvanceAsync(TimeSpan.FromMinutes(30));
+        Assert.Equal((false, false), await ReadMarksAsync());
+
+        await client.RequeueAsync(requeued.Id, cancellationToken: Stop);
+        await sched.AdvanceAsync(TimeSpan.FromMinutes(30));
+        Assert.Equal((true, false), await ReadMarksAsync());
+
+        await client.DeleteAsync(deleted.Id, cancellationToken: Stop);
+        Assert.Equal((true, true), await ReadMarksAsync());
+
+        async Task<(bool IsEstimate, bool IsPartial)> ReadMarksAsync()
+        {
+            var jobs = Assert.Single((await ReadAsync(sched, TimeSpan.FromHours(2))).JobTypes).Current;
+            return (jobs.IsEstimate, jobs.IsPartial);
+        }
+    }
+
+    [Fact]
     public async Task A_spike_is_sampled_and_hides_neither_dead_jobs_nor_the_previous_window()
     {
         const int Spike = 2_500;
