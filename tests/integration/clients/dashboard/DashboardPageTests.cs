@@ -72,7 +72,7 @@ public sealed partial class DashboardPageTests(DashboardNode node) : IClassFixtu
 
         Assert.Equal((1_234, 1), (queue.Ready, queue.Scheduled));
         Assert.Contains("Ready 1,234 ", text, StringComparison.Ordinal);
-        Assert.Contains("Scheduled 1 ", text, StringComparison.Ordinal);
+        Assert.Contains("Due later 1 ", text, StringComparison.Ordinal);
     }
 
     [Fact]
