@@ -32,10 +32,17 @@ public sealed class CompiledSchedule
         _endMs = definition.EndMs ?? long.MaxValue;
     }
 
-    /// <summary>Finds the first time after <paramref name="occurrenceMs"/> at which the schedule fires.</summary>
+    /// <summary>The time from the end of a run to the next run; 0 if the schedule has fixed times.</summary>
+    public long FixedDelayMs => _specs is [FixedDelayTimes delay] ? delay.DelayMs : 0;
+
+    /// <summary>
+    /// Finds the first time after <paramref name="occurrenceMs"/> at which the schedule fires. With a fixed delay, pass
+    /// the time at which the previous run finished.
+    /// </summary>
     public bool TryNext(long occurrenceMs, out long fireTimeMs)
     {
-        fireTimeMs = Math.Max(occurrenceMs, _startMs == long.MinValue ? long.MinValue : _startMs - 1);
+        var leadMs = Math.Max(1, FixedDelayMs);
+        fireTimeMs = Math.Max(occurrenceMs, _startMs == long.MinValue ? long.MinValue : _startMs - leadMs);
         for (var steps = 0; steps < Limits.ExclusionStepsMax; steps++)
         {
             fireTimeMs = After(fireTimeMs);

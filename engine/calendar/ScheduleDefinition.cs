@@ -46,6 +46,10 @@ public sealed record CronSpec(string Pattern) : TimeSpec;
 /// <param name="PhaseMs">The anchor that intervals are counted from, in Unix milliseconds.</param>
 public sealed record EverySpec(string Duration, long PhaseMs = 0) : TimeSpec;
 
+/// <summary>A fixed time between the end of a run and the next run. It cannot be combined with other rules.</summary>
+/// <param name="Duration">The delay, such as <c>90m</c> or <c>PT1H30M</c>.</param>
+public sealed record FixedDelaySpec(string Duration) : TimeSpec;
+
 /// <summary>Every n calendar days, at given local times.</summary>
 /// <param name="Days">The interval in days, at least 1.</param>
 /// <param name="Times">Local times of day, such as <c>09:00</c>.</param>

@@ -25,6 +25,14 @@ internal static class SpecReader
             throw new CalendarException(CalendarError.Invalid, "end", 0, "The end must be after the start.");
         }
 
+        if (definition.Specs.Any(static spec => spec is FixedDelaySpec)
+            && definition.Specs.Count + definition.Exclusions.Count > 1)
+        {
+            throw new CalendarException(
+                CalendarError.Invalid, "fixed-delay", 0,
+                "A fixed delay cannot be combined with other rules or with excluded dates. Remove one or the other.");
+        }
+
         return [.. definition.Specs.Select(spec => Read(definition, spec, zone, budget))];
     }
 
@@ -34,6 +42,7 @@ internal static class SpecReader
             CronSpec cron => Zoned(
                 CronPattern.Parse(cron.Pattern, new HashKey(definition.Namespace, definition.Name)), definition, zone),
             EverySpec every => new IntervalTimes(DurationText.ParseMs(every.Duration), every.PhaseMs, zone),
+            FixedDelaySpec delay => new FixedDelayTimes(DurationText.ParseMs(delay.Duration), zone),
             DaysSpec days => Zoned(Read(days), definition, zone),
             RRuleSpec rule => Zoned(RRuleTimes.Parse(rule.Text, budget), definition, zone, GapPolicy.Shift),
             AtSpec at => ReadAt(at.Text, definition, zone),

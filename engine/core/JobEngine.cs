@@ -80,7 +80,8 @@ public sealed partial class JobEngine : IDisposable
         var sweeper = new WheelSweeper(runs, schedules);
 
         _queueCommands = new QueueCommands(entry, queues, ready, _bulk, _builds, batches, _tokens, _settings);
-        _jobMutationHandler = new JobMutationHandler(entry, runs, queues, history, moves, lookup, uniqueKeys);
+        _jobMutationHandler = new JobMutationHandler(
+            entry, runs, queues, history, moves, lookup, uniqueKeys, scheduleRuns);
         _bulkOperationHandler = new BulkOperationHandler(
             entry, runs, queues, leases, history, lookup, _jobMutationHandler, _bulk);
         _batchHandler = new BatchHandler(entry, reads, runs, queues, batches, _bulkOperationHandler, scheduleRuns);

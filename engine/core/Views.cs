@@ -163,6 +163,9 @@ public readonly record struct PlanningRequest(
     /// <summary>The due time of the last planned catch-up run; 0 for none.</summary>
     public long MissedDueMs { get; init; }
 
+    /// <summary>When the last run finished; 0 for never.</summary>
+    public long FinishedMs { get; init; }
+
     /// <summary>Occurrences that fired before a clock rewind. They do not fire again.</summary>
     public IReadOnlyList<FiredRange> Passed { get; init; } = [];
 
@@ -216,6 +219,12 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
     public int RunsLeft { get; init; }
     public long SucceededMs { get; init; }
     public long FailedMs { get; init; }
+
+    /// <summary>When the last run finished, whatever its outcome; 0 for never.</summary>
+    public long FinishedMs { get; init; }
+
+    /// <inheritdoc cref="SchedulePolicy.HasFixedDelay"/>
+    public bool HasFixedDelay { get; init; }
 
     /// <summary>Whether the last finished run failed.</summary>
     public bool HasLastRunFailed => FailedMs > SucceededMs;

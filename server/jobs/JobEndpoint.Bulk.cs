@@ -159,6 +159,8 @@ internal sealed partial class JobEndpoint
         {
             ResultCode.InvalidState => (ErrorReason.InvalidState,
                 "These jobs are leased, or they are UNKNOWN and may have run already."),
+            ResultCode.ScheduleBusy => (ErrorReason.InvalidState,
+                "These jobs belong to schedules with a fixed delay that have another active run."),
             ResultCode.AlreadyFinished => (ErrorReason.AlreadyFinished, "These jobs have already finished."),
             ResultCode.UniqueConflict => (ErrorReason.UniqueConflict, "Other unfinished jobs hold their unique keys."),
             ResultCode.QueueNotFound => (ErrorReason.QueueNotFound, "The new queue does not exist."),

@@ -408,6 +408,10 @@ internal static class ApiErrors
             Wrong("due", "it is too far in the future. The limit is 33 years after cluster creation.")),
         ResultCode.InvalidState => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
             $"Job '{what}' cannot be changed in its current state.", ("id", what)),
+        ResultCode.ScheduleBusy => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
+            $"Job '{what}' belongs to a schedule with a fixed delay, and another of its runs is active. Wait for that "
+                + "run to finish, or cancel it.",
+            ("id", what)),
         ResultCode.ScheduleNotFound => new(StatusCode.NotFound, ErrorReason.ScheduleNotFound,
             $"There is no schedule '{what}' in this namespace.", ("schedule", what)),
         ResultCode.RevisionConflict => new(StatusCode.Aborted, ErrorReason.EtagMismatch,

@@ -32,6 +32,8 @@ internal sealed class NextRunChecker(
     private readonly QueueView _queue = node.Host.Read(engine => engine.Queues.Get(view.Queue));
     private readonly IReadOnlyList<WorkerView> _workers = node.Runtime.WorkersOf(view.Queue, WorkersMax);
 
+    private bool FollowsActiveRun => view is { HasFixedDelay: true, IsExhausted: false, Runs.Count: > 0 };
+
     /// <param name="nextMs">When the next run is due; null if unknown.</param>
     public ScheduleCheck Result(long? nextMs)
     {
@@ -44,20 +46,23 @@ internal sealed class NextRunChecker(
         return new ScheduleCheck
         {
             WillRun = error is null,
-            Summary = error is null ? Summarize(parts, nextMs!.Value) : $"No:{Lower(error.Message)}",
+            Summary = error is null ? Summarize(parts, nextMs) : $"No:{Lower(error.Message)}",
             Parts = { parts.Where(static part => part.Message.Length > 0) },
             TypicalDuration = schedule.TypicalDuration,
         };
     }
 
-    private string Summarize(CheckResult[] parts, long nextMs)
+    private string Summarize(CheckResult[] parts, long? nextMs)
     {
         var takes = view.UsualRunMs == 0 ? ""
             : view.UsualRunMs < 1_000 ? " It takes less than a second."
             : $" It takes about {DurationFormat.Short(TimeSpan.FromMilliseconds(view.UsualRunMs))}.";
         var concerns = string.Concat(
             parts.Where(static part => part.Warning).Select(static part => $" But{Lower(part.Message)}"));
-        return $"Yes, {_times.At(localTimeOf(nextMs))}.{takes}{concerns}";
+        var when = nextMs is { } dueMs
+            ? _times.At(localTimeOf(dueMs))
+            : $"{schedule.Spec.Times.FixedDelay} after the active run has finished";
+        return $"Yes, {when}.{takes}{concerns}";
     }
 
     private CheckResult OfCluster() => node.Host.Read(static engine => engine.IsPaused)
@@ -73,6 +78,7 @@ internal sealed class NextRunChecker(
                 "The schedule", schedule.PauseNote,
                 ShellCommand.For(schedule.Spec.Name, schedule.Namespace, "schedule resume")),
             ScheduleState.Completed => No("The schedule has no further runs."),
+            _ when FollowsActiveRun => Yes("The schedule is active."),
             _ when nextMs is null && view.Runs.Count + view.Waiting > 0 => No("This is the schedule's last run."),
             _ when nextMs is null => No("The cluster is still computing the next fire time."),
             _ => Yes("The schedule is active."),
@@ -140,6 +146,11 @@ internal sealed class NextRunChecker(
         }
 
         var earlier = $"An earlier run {Describe(in run)}";
+        if (view.HasFixedDelay)
+        {
+            return Yes($"{earlier}. The delay starts when it finishes.");
+        }
+
         if (rules?.Overlap is not (null or Overlap.Unspecified or Overlap.Skip))
         {
             return Yes($"{earlier}. It does not prevent the next one.");

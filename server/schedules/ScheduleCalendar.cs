@@ -111,6 +111,8 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
     {
         public long EarlyMs { get; init; }
 
+        public long FixedDelayMs => Times.FixedDelayMs;
+
         public bool TryNext(long afterMs, out long fireTimeMs) => Times.TryNext(afterMs, out fireTimeMs);
 
         public bool TryPrevious(long beforeMs, out long fireTimeMs) => Times.TryPrevious(beforeMs, out fireTimeMs);

@@ -75,8 +75,10 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
             return [];
         }
 
+        // With a fixed delay, only a planned occurrence is known.
         var fromMs = view.Armed.Count > 0 ? view.Armed[0].FireTimeMs : view.KnownMs + 1;
-        return NextOf(revision.Template!.Definition, fromMs, view.Armed);
+        var next = NextOf(revision.Template!.Definition, fromMs, view.Armed);
+        return view.HasFixedDelay ? [.. next.Take(view.Armed.Count)] : next;
     }
 
     /// <summary>Previews the fire times of a definition that has not been stored.</summary>

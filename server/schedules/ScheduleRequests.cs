@@ -80,6 +80,7 @@ internal sealed class ScheduleRequests(
             | FieldValidator.Map($"{field}.labels", schedule.Labels)
             | FieldValidator.Note($"{field}.runbook", schedule.Runbook)
             | RulesError($"{field}.policy", schedule.Policy)
+            | FixedDelayValidator.ErrorOf(field, schedule)
             | _times.ErrorOf($"{field}.times", schedule)
             | JobError($"{field}.job", schedule.Job, schedule.Times?.TimeZone ?? "", out spec);
         if (error is null)
@@ -90,7 +91,7 @@ internal sealed class ScheduleRequests(
                 Revision = revision,
                 Version = put.Version,
                 VersionOwner = caller.KeyOwnerIn(space),
-                Rules = RulesOf(schedule.Policy),
+                Rules = RulesOf(schedule.Policy) with { HasFixedDelay = schedule.Times!.FixedDelay.Length > 0 },
                 Definition = DefinitionOf(schedule, ScheduleTimesReader.OwnerOf(space, schedule.Name)),
                 IsPaused = schedule.Paused,
             };
@@ -109,6 +110,13 @@ internal sealed class ScheduleRequests(
         var (from, to) = (request.From, request.To);
         var rules = new EngineRules { ConcurrentMax = Math.Max(1, request.MaxConcurrency) };
         var original = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span);
+        if (revision.Template.Rules.HasFixedDelay)
+        {
+            throw ApiErrors.InvalidField(
+                "name", "the schedule has a fixed delay, so it has no past fire times. Trigger it instead.")
+                .ToException();
+        }
+
         if (original.Times.Start is { } start && to <= start)
         {
             throw ApiErrors.InvalidField(

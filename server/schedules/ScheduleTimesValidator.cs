@@ -93,6 +93,8 @@ internal sealed class ScheduleTimesValidator(string space, ZoneData zones, long 
                 CalendarError.NeverFires => ApiErrors.NeverFires(field, e.Line),
                 CalendarError.UnknownZone => ApiErrors.InvalidField($"{field}.time_zone", e.Message)
                     | AskWithout(static rest => rest.TimeZone = "UTC"),
+                _ when e.Field == "fixed-delay" || (e.Field == "duration" && times.Every.Count == 0) =>
+                    ApiErrors.InvalidField($"{field}.fixed_delay", e.Message),
                 _ when e.Field == "exclude" => ApiErrors.InvalidField($"{field}.exclude", e.Message)
                     | AskWithout(static rest => rest.Exclude.Clear()),
                 _ => AskEach(field, times, owner) ?? ApiErrors.InvalidField(field, e.Line),

@@ -32,7 +32,7 @@ public static class ScheduleDescriber
 
     private static bool HasLocalTime(TimeSpec spec) => spec switch
     {
-        EverySpec => false,
+        EverySpec or FixedDelaySpec => false,
         AtSpec at => !ClockText.TryParseInstantMs(at.Text, out _),
         _ => true,
     };
@@ -45,6 +45,7 @@ public static class ScheduleDescriber
     {
         CronSpec cron => Of(CronParser.Parse(cron.Pattern, in key)) ?? cron.Pattern,
         EverySpec every => Of(every),
+        FixedDelaySpec delay => $"{delay.Duration} after the previous run has finished",
         DaysSpec days => Of(days),
         RRuleSpec rule => rule.Text,
         _ => throw new ArgumentException($"{spec.GetType().Name} is not supported.", nameof(spec)),

@@ -149,6 +149,7 @@ internal static class CommandBounds
         && rules.PauseAfterFailures is >= 0 and <= Limits.RunsPerSchedule
         && rules.MissedMax is >= 0 and <= Limits.MissedMax
         && rules.RunsMax >= 0
+        && (!rules.HasFixedDelay || rules is { Overlap: ScheduleOverlap.Skip, ConcurrentMax: <= 1 })
         && rules.MisfireThresholdMs is >= 0 and <= Limits.MisfireThresholdMsMax
         && IsSpan(rules.WindowMs)
         && IsSpan(rules.MissedIntervalMs)

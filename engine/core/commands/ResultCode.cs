@@ -150,4 +150,7 @@ public enum ResultCode : byte
 
     /// <summary>The namespace has reached <see cref="NamespaceLimits.Versions"/>.</summary>
     VersionQuota = 53,
+
+    /// <summary>The job's schedule has a fixed delay, and another of its runs is live.</summary>
+    ScheduleBusy = 54,
 }

@@ -62,12 +62,7 @@ public sealed class PlanningQueries
                 // With the new time zone data, the next occurrence may be earlier than the armed one, so replan from
                 // the current time.
                 var afterMs = Math.Min(row.First.FireTimeMs - 1, _entry.ClockMs);
-                outdated.Add(new PlanningRequest(
-                    row.Seq, row.Revision, afterMs, row.PausedUntilMs, ScheduleTable.OccurrencesAhead, row.IsBackfill)
-                {
-                    ReplacesMs = row.First.FireTimeMs,
-                    Passed = _schedules.FiredRanges.Of(row.Seq, afterMs),
-                });
+                outdated.Add(RequestOf(in row, afterMs, armed: 0) with { ReplacesMs = row.First.FireTimeMs });
             }
         }
 
@@ -79,13 +74,15 @@ public sealed class PlanningQueries
         var isKnown = _schedules.TryGetSlot(schedule, out var slot);
         Invariant.Holds(isKnown);
         ref readonly var row = ref _schedules.Peek(slot);
-        return new PlanningRequest(
-            schedule, row.Revision, row.KnownMs, row.PausedUntilMs, ScheduleTable.OccurrencesAhead - armed,
-            row.IsBackfill)
-        {
-            MissedDueMs = _schedules.History.Of(in row).MissedDueMs,
-            BytesMax = 1L << row.Terms.SizeClass,
-            Passed = _schedules.FiredRanges.Of(schedule, row.KnownMs),
-        };
+        return RequestOf(in row, row.KnownMs, armed);
     }
+
+    private PlanningRequest RequestOf(in ScheduleRow row, long afterMs, int armed) => new(
+        row.Seq, row.Revision, afterMs, row.PausedUntilMs, ScheduleTable.OccurrencesAhead - armed, row.IsBackfill)
+    {
+        MissedDueMs = _schedules.History.Of(in row).MissedDueMs,
+        FinishedMs = _schedules.History.Of(in row).FinishedMs,
+        BytesMax = 1L << row.Terms.SizeClass,
+        Passed = _schedules.FiredRanges.Of(row.Seq, afterMs),
+    };
 }

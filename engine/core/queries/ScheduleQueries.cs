@@ -238,6 +238,8 @@ public sealed class ScheduleQueries
             RunsLeft = row.RunsLeft,
             SucceededMs = history.SucceededMs,
             FailedMs = history.FailedMs,
+            FinishedMs = history.FinishedMs,
+            HasFixedDelay = row.HasFixedDelay,
             LateSinceMs = LateSince(in row),
             UsualRunMs = history.UsualRunMs,
             RecentRuns = row.History < 0 ? [] : _schedules.History.RecentOf(in row),

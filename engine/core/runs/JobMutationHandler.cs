@@ -10,7 +10,8 @@ internal sealed partial class JobMutationHandler(
     RunHistory history,
     RunTransitions moves,
     RunLookup lookup,
-    UniqueKeys uniqueKeys)
+    UniqueKeys uniqueKeys,
+    ScheduleRuns scheduleRuns)
 {
     public Result Requeue(RequeueJobs requeue) => ChangeAll(
         requeue.Namespace, requeue.Jobs, (_, seq) => Requeue(seq, entry.ClockMs, requeue.AllowDuplicateRun));
@@ -215,6 +216,11 @@ internal sealed partial class JobMutationHandler(
         if (uniqueKeys.IsTaken(in job))
         {
             return ResultCode.UniqueConflict;
+        }
+
+        if (scheduleRuns.WouldOverlap(in job))
+        {
+            return ResultCode.ScheduleBusy;
         }
 
         // If the job's queue was deleted, find or create a queue with the same name.

@@ -139,7 +139,7 @@ internal sealed class OccurrencePlanHandler(
         ref var row = ref schedules[slot];
         var isMissed = occurrence.Kind != OccurrenceKind.OnTime;
         var comesNow = (occurrence.DueMs <= entry.ClockMs || isMissed) && row.First.Seq == 0;
-        if (row.IsExhausted || (!comesNow && row.Second.Seq != 0))
+        if (row.IsExhausted || !row.CanArm)
         {
             return false;
         }

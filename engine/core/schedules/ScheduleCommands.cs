@@ -202,6 +202,12 @@ public readonly record struct SchedulePolicy
     /// skipped.
     /// </summary>
     public bool CatchesUp { get; init; }
+
+    /// <summary>
+    /// Whether each occurrence is planned only after the previous run has finished. The delay itself is part of the
+    /// definition. Requires a concurrency limit of 1 and <see cref="ScheduleOverlap.Skip"/>.
+    /// </summary>
+    public bool HasFixedDelay { get; init; }
 }
 
 /// <summary>What happens to an occurrence when the schedule is at its concurrency limit.</summary>

@@ -85,6 +85,8 @@ internal sealed class ScheduleFiring(
         var occurrence = RunOf(in row, in armed, isLate: kind != OccurrenceKind.OnTime, basis);
         if (runs.IsFull)
         {
+            // Without a new finish time, a schedule with a fixed delay would be due again immediately.
+            schedules.History.NoteFinish(ref row);
             schedules.Waiting.Drop(ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
             return;
         }

@@ -186,6 +186,6 @@ internal sealed partial class ScheduleHandler(
 
         firing.FireArmed(slot, entry.ClockMs, entry.ClockMs);
         schedules.Unplanned.Update(ref schedules[slot]);
-        return schedules[slot].Armed > 0 || schedules[slot].IsExhausted;
+        return schedules[slot] is { Armed: > 0 } or { IsExhausted: true } or { HasFixedDelay: true };
     }
 }

@@ -105,6 +105,17 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         }
     }
 
+    /// <summary>Records that a run has finished, together with its retries and its batch.</summary>
+    public void NoteFinish(ref ScheduleRow row)
+    {
+        Change(ref row).FinishedMs = entry.ClockMs;
+        if (row.HasFixedDelay)
+        {
+            // Always advance, so that a plan that was computed from an earlier finish no longer continues.
+            row.KnownMs = Math.Max(row.KnownMs + 1, entry.ClockMs);
+        }
+    }
+
     public void NoteFailure(ref ScheduleRow row) => Change(ref row).FailedMs = entry.ClockMs;
 
     /// <summary>
@@ -158,6 +169,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         history.CameBeforeToMs = Math.Min(history.CameBeforeToMs, entry.ClockMs);
         history.AwaitedMs = history.AwaitedMs > entry.ClockMs ? 0 : history.AwaitedMs;
         history.MissedDueMs = Math.Min(history.MissedDueMs, entry.ClockMs);
+        history.FinishedMs = Math.Min(history.FinishedMs, entry.ClockMs);
     }
 
     /// <summary>Forgets up to which time the schedule's occurrences have fired.</summary>

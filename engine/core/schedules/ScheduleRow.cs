@@ -74,6 +74,7 @@ internal struct ScheduleRow : IRow
     public bool IsPaused;
     public bool CatchesUp;
     public bool IsBackfill;
+    public bool HasFixedDelay;
 
     /// <summary>
     /// True if the schedule is paused only because a delete that spans several log entries is in progress.
@@ -98,8 +99,10 @@ internal struct ScheduleRow : IRow
         ? Running < Limits.RunsPerSchedule
         : Running < ConcurrentMax;
 
-    public readonly bool NeedsOccurrences =>
-        !IsPaused && !IsExhausted && Second.Seq == 0 && (!IsBackfill || Waiting == 0);
+    /// <summary>Whether the schedule can take another occurrence.</summary>
+    public readonly bool CanArm => HasFixedDelay ? Armed + Running + Waiting == 0 : Second.Seq == 0;
+
+    public readonly bool NeedsOccurrences => !IsPaused && !IsExhausted && CanArm && (!IsBackfill || Waiting == 0);
 
     public void SetRules(in SchedulePolicy rules)
     {
@@ -112,6 +115,7 @@ internal struct ScheduleRow : IRow
         RunsLeft = rules.RunsMax;
         PauseAfterFailures = (short)rules.PauseAfterFailures;
         CatchesUp = rules.CatchesUp;
+        HasFixedDelay = rules.HasFixedDelay;
     }
 
     /// <summary>Omits <see cref="OldestRun"/> and <see cref="Running"/>, which are recomputed on restore.</summary>
@@ -142,6 +146,7 @@ internal struct ScheduleRow : IRow
         fields.Pass(ref IsPaused);
         fields.Pass(ref CatchesUp);
         fields.Pass(ref IsBackfill);
+        fields.Pass(ref HasFixedDelay);
         fields.Pass(ref IsHalfDeleted);
         fields.Pass(ref IsExhausted);
         fields.Pass(ref HasStartedAll);
@@ -183,6 +188,9 @@ internal struct OccurrenceHistory : IRow
     public long SucceededMs;
 
     public long FailedMs;
+
+    /// <summary>When a run last finished, whatever its outcome; 0 for never. A fixed delay counts from here.</summary>
+    public long FinishedMs;
 
     /// <summary>
     /// Fire time of the first occurrence since the last successful run; 0 if there is none or the schedule is paused.
@@ -244,6 +252,7 @@ internal struct OccurrenceHistory : IRow
     {
         fields.Pass(ref SucceededMs);
         fields.Pass(ref FailedMs);
+        fields.Pass(ref FinishedMs);
         fields.Pass(ref AwaitedMs);
         fields.Pass(ref AfterAwaitedMs);
         fields.Pass(ref MissedDueMs);

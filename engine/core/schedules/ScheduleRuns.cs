@@ -45,6 +45,19 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         return null;
     }
 
+    /// <summary>Whether a requeue of this finished job would overlap a run of a schedule with a fixed delay.</summary>
+    public bool WouldOverlap(in JobRecord job)
+    {
+        if (OwnerOf(in job) is not (> 0 and var schedule) || !schedules.TryGetSlot(schedule, out var slot))
+        {
+            return false;
+        }
+
+        // The job itself still counts as a live run while its batch is unfinished.
+        ref readonly var row = ref schedules.Peek(slot);
+        return row.HasFixedDelay && row.Running > (row.OldestRun == job.Seq ? 1 : 0);
+    }
+
     /// <summary>Adds a new run to its schedule's live runs.</summary>
     /// <param name="side">The slot of the run's side row.</param>
     public void AddRun(int side) => AddRun(runs.Sides.Peek(side).Schedule, runs.Sides.Peek(side).Seq);
@@ -78,6 +91,8 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         Invariant.Holds(isKnown);
         ref var row = ref schedules[slot];
         RemoveRun(ref row, seq);
+        schedules.History.NoteFinish(ref row);
+        schedules.Unplanned.Update(ref row);
         if (row.Waiting > 0 || row.IsBackfill)
         {
             schedules.Timers.LookAgain(in row);
@@ -256,6 +271,11 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         }
 
         row.Running++;
+        if (row.HasFixedDelay)
+        {
+            schedules.Disarm(slot);
+            schedules.Unplanned.Update(ref row);
+        }
     }
 
     private void RemoveRun(ref ScheduleRow row, long seq)

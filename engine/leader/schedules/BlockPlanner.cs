@@ -59,7 +59,7 @@ internal sealed partial class BlockPlanner(
         try
         {
             var schedule = calendar.Read(template.Definition, isQuick: !block.IsCostly);
-            schedule = needed.Passed.Count == 0
+            schedule = needed.Passed.Count == 0 || template.Rules.HasFixedDelay
                 ? schedule
                 : new RewoundSchedule(schedule, needed.Passed, block.EpochUnixMs);
             return new OccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs).Plan(in needed);

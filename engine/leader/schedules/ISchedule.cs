@@ -21,6 +21,12 @@ public interface ISchedule
     /// </summary>
     long EarlyMs => 0;
 
+    /// <summary>
+    /// The time from the end of a run to the next run; 0 if the schedule has fixed times. <see cref="TryNext"/> then
+    /// takes the end of the previous run.
+    /// </summary>
+    long FixedDelayMs => 0;
+
     /// <summary>Counts the occurrences in an inclusive range. Null if that would require enumerating them.</summary>
     long? CountWithin(long firstMs, long lastMs) => null;
 }

@@ -41,6 +41,11 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
         {
             ReplacesMs = needed.ReplacesMs,
         };
+        if (rules.HasFixedDelay)
+        {
+            return TakeAfterDelay(in step, needed.FinishedMs);
+        }
+
         if (!TryNext(needed.AfterMs, out var firstMs))
         {
             return step with { IsLast = true };
@@ -60,6 +65,15 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
         return nowMs - DueOf(firstMs) <= MisfireThresholdMs ? TakeOnTime(in step, firstMs, needed.Places)
             : needed.Places < PlacesMax ? null
             : TakeMissed(in step, firstMs, needed.MissedDueMs);
+    }
+
+    // A run that is overdue, or is the first, is due now. It is never a misfire.
+    private ScheduleStep TakeAfterDelay(in ScheduleStep step, long finishedMs)
+    {
+        var fromMs = Math.Max(nowMs, step.AfterMs + 1) - calendar.FixedDelayMs;
+        return TryNext(finishedMs == 0 ? fromMs : Math.Max(fromMs, finishedMs), out var ms) && ms <= Limits.DueMsMax
+            ? step with { Occurrences = [new PlannedOccurrence(ms, ms, OccurrenceKind.OnTime) { Day = DayOf(ms) }] }
+            : step with { IsLast = true };
     }
 
     private ScheduleStep TakeOnTime(in ScheduleStep step, long firstMs, int places)

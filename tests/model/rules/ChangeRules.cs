@@ -155,6 +155,14 @@ internal sealed class ChangeRules(ModelState state)
             return ResultCode.UniqueConflict;
         }
 
+        var owner = run.Owner is { IsGone: true } deleted
+            ? state.Schedules.GetValueOrDefault((deleted.Namespace, deleted.Name))
+            : run.Owner;
+        if (owner is { HasFixedDelay: true } && owner.Running.Keys.Any(seq => seq != run.Seq))
+        {
+            return ResultCode.ScheduleBusy;
+        }
+
         if (run.Queue.IsDeleted)
         {
             var space = state.Namespaces[run.Queue.Namespace];
@@ -172,10 +180,9 @@ internal sealed class ChangeRules(ModelState state)
             batch.IsClosed = batch.IsDone = false;
         }
 
-        if (run.Owner is { IsGone: true } gone
-            && state.Schedules.TryGetValue((gone.Namespace, gone.Name), out var present))
+        if (owner is not null && owner != run.Owner)
         {
-            (run.Owner, run.HasEndedForSchedule) = (present, false);
+            (run.Owner, run.HasEndedForSchedule) = (owner, false);
         }
 
         run.HasLostLease = run.State == RunState.Unknown

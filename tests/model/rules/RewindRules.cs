@@ -102,6 +102,7 @@ internal sealed class RewindRules(ModelState state)
         schedule.DefinedAfterMs = Math.Min(schedule.DefinedAfterMs, state.ClockMs);
         schedule.PausedUntilMs = Math.Min(schedule.PausedUntilMs, state.ClockMs);
         schedule.MissedDueMs = Math.Min(schedule.MissedDueMs, state.ClockMs);
+        schedule.FinishedMs = Math.Min(schedule.FinishedMs, state.ClockMs);
         schedule.IsExhausted = schedule.HasStartedAll;
         schedule.AwaitedMs = schedule.AwaitedMs > state.ClockMs ? null : schedule.AwaitedMs;
         schedule.ForgetWaitingThatComeAgain(state.ClockMs);

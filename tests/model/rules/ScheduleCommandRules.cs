@@ -363,7 +363,7 @@ internal sealed class ScheduleCommandRules(ModelState state)
         }
 
         _moves.FireArmed(schedule, state.ClockMs, state.ClockMs);
-        return schedule.Armed.Count > 0 || schedule.IsExhausted;
+        return schedule.Armed.Count > 0 || schedule.IsExhausted || schedule.HasFixedDelay;
     }
 
     private void Check(PlanOccurrences next, Result result, RecordRules records)
@@ -463,7 +463,7 @@ internal sealed class ScheduleCommandRules(ModelState state)
         {
             var isMissed = planned.Kind != OccurrenceKind.OnTime;
             var comesNow = (planned.DueMs <= state.ClockMs || isMissed) && schedule.Armed.Count == 0;
-            if (schedule.IsExhausted || (!comesNow && schedule.Armed.Count == 2)
+            if (schedule.IsExhausted || !schedule.CanArm
                 || (taken >= 2 && _storedBytes >= Limits.SubmitBytesMax))
             {
                 return ResultCode.Done;

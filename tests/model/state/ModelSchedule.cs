@@ -54,6 +54,9 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public long SucceededMs { get; set; }
     public long FailedMs { get; set; }
 
+    /// <summary>When a run last finished, whatever its outcome; 0 for never.</summary>
+    public long FinishedMs { get; set; }
+
     /// <summary>
     /// The fire time of the first occurrence since the last success or pause. The schedule's lateness is measured from
     /// this time.
@@ -135,7 +138,17 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
 
     public long MisfireThresholdMs => Spec.Rules.MisfireThresholdMs == 0 ? 60_000 : Spec.Rules.MisfireThresholdMs;
 
-    public bool NeedsOccurrences => !IsPaused && !IsExhausted && Armed.Count < 2 && (!IsBackfill || Waiting.Count == 0);
+    public bool NeedsOccurrences => !IsPaused && !IsExhausted && CanArm && (!IsBackfill || Waiting.Count == 0);
+
+    public bool HasFixedDelay => Spec.Rules.HasFixedDelay;
+
+    public bool CanArm => HasFixedDelay ? Armed.Count + Running.Count + Waiting.Count == 0 : Armed.Count < 2;
+
+    public void NoteFinish(long nowMs)
+    {
+        FinishedMs = nowMs;
+        KnownMs = HasFixedDelay ? Math.Max(KnownMs + 1, nowMs) : KnownMs;
+    }
 
     /// <summary>
     /// The sorted time ranges of the occurrences that fired before a clock rewind. These occurrences do not fire again.

@@ -489,6 +489,11 @@ internal sealed partial class ModelState
         if (run.IsLive)
         {
             schedule.Running[run.Seq] = run;
+            if (schedule.HasFixedDelay)
+            {
+                ScheduleTransitions.Disarm(schedule, ClockMs);
+            }
+
             return;
         }
 
@@ -510,6 +515,11 @@ internal sealed partial class ModelState
         if (isCorrected && (!run.HasEndedForSchedule || end == batch?.Recorded))
         {
             return;
+        }
+
+        if (!isCorrected)
+        {
+            schedule.NoteFinish(ClockMs);
         }
 
         batch?.Recorded = end;

@@ -144,6 +144,7 @@ public static class FormatGenerators
         from more in Long.Two()
         from numbers in Int.Four()
         from catchesUp in Bool
+        from hasFixedDelay in Bool
         select new SchedulePolicy
         {
             Overlap = overlap,
@@ -158,6 +159,7 @@ public static class FormatGenerators
             RunsMax = numbers.Item3,
             PauseAfterFailures = numbers.Item4,
             CatchesUp = catchesUp,
+            HasFixedDelay = hasFixedDelay,
         };
 
     private static readonly Gen<Command> PutSchedules =

@@ -152,7 +152,7 @@ internal static class Samples
                 Overlap = ScheduleOverlap.BufferOne, ConcurrentMax = 2, Misfire = ScheduleMisfire.All,
                 MisfireThresholdMs = 1_000, WindowMs = 5_000, MissedMax = 10, MissedIntervalMs = 250,
                 LateAfterMs = 9_000,
-                JitterMs = 300, RunsMax = 7, PauseAfterFailures = 3, CatchesUp = true,
+                JitterMs = 300, RunsMax = 7, PauseAfterFailures = 3, CatchesUp = true, HasFixedDelay = true,
             },
             Definition = "daily"u8.ToArray(), IsPaused = true, BackfillAfterMs = 5_000,
         },

@@ -6,11 +6,11 @@ namespace Sched.Wire.Format;
 /// <summary>
 /// Binary layout: <c>overlap 1 | max concurrency varint | misfire 1 | misfire threshold ms varint | catch-up window ms
 /// varint | max missed varint | missed interval ms varint | late after ms varint | jitter ms varint | max runs varint |
-/// pause after failures varint | catch up 1</c>.
+/// pause after failures varint | catch up 1 | fixed delay 1</c>.
 /// </summary>
 internal static class SchedulePolicyLayout
 {
-    public const int BytesMax = 3 + (9 * 10);
+    public const int BytesMax = 4 + (9 * 10);
 
     public static void Write(IBufferWriter<byte> output, in SchedulePolicy rules)
     {
@@ -26,6 +26,7 @@ internal static class SchedulePolicyLayout
         output.WriteVarint32(rules.RunsMax);
         output.WriteVarint32(rules.PauseAfterFailures);
         output.WriteBool(rules.CatchesUp);
+        output.WriteBool(rules.HasFixedDelay);
     }
 
     // Initializers run top to bottom, so keep these lines in serialization order.
@@ -43,6 +44,7 @@ internal static class SchedulePolicyLayout
         RunsMax = input.ReadVarint32("runs"),
         PauseAfterFailures = input.ReadVarint32("failures"),
         CatchesUp = input.ReadBool("catches up"),
+        HasFixedDelay = input.ReadBool("fixed delay"),
     };
 
     private static ScheduleOverlap ReadOverlap(ref ByteReader input)

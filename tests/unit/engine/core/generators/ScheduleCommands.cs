@@ -53,7 +53,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
                 Name = Name(),
                 Revision = random.Next(5) == 0 ? random.Next(-1, (int)state.LastSeq + 1) : 0,
                 Job = job,
-                Rules = Rules(),
+                Rules = Rules(hasFixedDelay: random.Next(4) == 0),
                 Definition = Utf8("daily"),
                 IsPaused = random.Next(20) == 0,
                 BackfillAfterMs = random.Next(8) == 0 ? random.Next(-5_000, 5_000) : null,
@@ -70,10 +70,11 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         return new SubmitJobs(space, [queue], [job]);
     }
 
-    private SchedulePolicy Rules() => new()
+    private SchedulePolicy Rules(bool hasFixedDelay) => new()
     {
-        Overlap = (ScheduleOverlap)random.Next(6),
-        ConcurrentMax = random.Next(3),
+        HasFixedDelay = hasFixedDelay,
+        Overlap = (ScheduleOverlap)random.Next(hasFixedDelay ? 1 : 6),
+        ConcurrentMax = random.Next(hasFixedDelay ? 2 : 3),
         MisfireThresholdMs = random.Next(2) == 0 ? 0 : random.Next(1_000, 5_000),
         LateAfterMs = random.Next(2) == 0 ? 0 : random.Next(1, 5_000),
         RunsMax = random.Next(5) == 0 ? random.Next(1, 5) : 0,

@@ -218,6 +218,7 @@ internal static class ScenarioLanguage
                 ConcurrentMax = (int)settings.Number("concurrent", 0),
                 LateAfterMs = settings.Number("late-after", 0),
                 PauseAfterFailures = (int)settings.Number("pause-after", 0),
+                HasFixedDelay = settings.Text("fixed-delay") == "yes",
             },
         };
         spec = spec with { Job = spec.Job with { ContentHash = ContentHash.Of(in spec, queue) } };

@@ -47,6 +47,9 @@ internal static class ScenarioResults
         Write(text, [
             $"known to {view.KnownMs}, next {armed}, {view.Runs.Count} running, {view.Waiting} waiting{late}"]);
         Write(text, engine.Engine.Planning.NeededOccurrences(int.MaxValue)
+            .Where(needed => needed.Schedule == view.Seq && view.HasFixedDelay)
+            .Select(static needed => $"needs a plan; the last run finished at {needed.FinishedMs}"));
+        Write(text, engine.Engine.Planning.NeededOccurrences(int.MaxValue)
             .Where(needed => needed.Schedule == view.Seq)
             .SelectMany(static needed => needed.Passed)
             .Select(static range => $"passes over {range.FromMs} to {range.ToMs}"));

@@ -149,6 +149,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && view.Waiting == schedule.Waiting.Count
             && view.RunsLeft == schedule.RunsLeft
             && (view.SucceededMs, view.FailedMs) == (schedule.SucceededMs, schedule.FailedMs)
+            && view.FinishedMs == schedule.FinishedMs
             && view.UsualRunMs == schedule.UsualRunMs
             && view.LateSinceMs == schedule.LateSinceMs(state.ClockMs)
             && view.Runs.SequenceEqual(schedule.Running.Keys)

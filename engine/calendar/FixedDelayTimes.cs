@@ -1,0 +1,19 @@
+namespace Sched.Calendar;
+
+/// <summary>
+/// Fires a fixed time after the previous run has finished. Run times are not known here, so a list of occurrences has
+/// the earliest possible times.
+/// </summary>
+internal sealed class FixedDelayTimes(long delayMs, Zone zone) : OccurrenceTimes
+{
+    public long DelayMs => delayMs;
+
+    /// <param name="occurrenceMs">When the previous run finished.</param>
+    public override long After(long occurrenceMs) =>
+        occurrenceMs < (Limits.SecondsEnd * 1_000) - delayMs ? Math.Max(0, occurrenceMs + delayMs) : NoneAfter;
+
+    public override long Before(long occurrenceMs) => NoneBefore;
+
+    public override IEnumerable<Explanation> Explain(long fromMs, long toMs) =>
+        new IntervalTimes(delayMs, fromMs, zone).Explain(fromMs, toMs);
+}
