@@ -4,7 +4,7 @@ namespace Sched.Calendar;
 /// Computes a schedule's next and previous fire times, and explains why it does or does not fire. Thread-safe unless
 /// created with a StepBudget. Times are Unix milliseconds from 1970 to the end of 2199.
 /// </summary>
-public sealed class CompiledSchedule
+public sealed partial class CompiledSchedule
 {
     private readonly OccurrenceTimes[] _specs;
     private readonly Exclusions _exclusions;
@@ -28,6 +28,8 @@ public sealed class CompiledSchedule
         _budget = budget;
         _specs = SpecReader.Read(definition, _zone, budget);
         _exclusions = new Exclusions(definition.Exclusions);
+        (_calendar, _nonBusinessDay) = (definition.Calendar, definition.NonBusinessDay);
+        _timeOfDayMs = _nonBusinessDay == NonBusinessDayPolicy.Skip ? 0 : FindTimeOfDay();
         _startMs = definition.StartMs ?? long.MinValue;
         _endMs = definition.EndMs ?? long.MaxValue;
     }
@@ -115,7 +117,7 @@ public sealed class CompiledSchedule
     /// <param name="firstMs">A time at which the schedule fires.</param>
     /// <param name="lastMs">A fire time at or after the first one.</param>
     public long? CountWithin(long firstMs, long lastMs) =>
-        _specs is [var only] && _exclusions.IsEmpty ? only.CountWithin(firstMs, lastMs) : null;
+        _specs is [var only] && _exclusions.IsEmpty && _calendar is null ? only.CountWithin(firstMs, lastMs) : null;
 
     /// <summary>
     /// Lists when and why the schedule fires in [from, to). With <paramref name="all"/> it also lists matching times at
@@ -128,7 +130,7 @@ public sealed class CompiledSchedule
         return Merge(fromMs, toMs)
             .Select(row => row is { Fires: true, FireTimeMs: { } fireTime } && IsExcluded(fireTime, out _, out _)
                 ? row with { Reason = Reason.Excluded, Fires = false }
-                : row)
+                : WithMove(row))
             .Where(row => all || row.Fires);
     }
 
@@ -220,8 +222,8 @@ public sealed class CompiledSchedule
     private bool IsExcluded(long occurrenceMs, out int firstDay, out int lastDay)
     {
         (firstDay, lastDay) = (0, 0);
-        return !_exclusions.IsEmpty
-            && _exclusions.TryFind(DayOf(occurrenceMs), out firstDay, out lastDay);
+        return (!_exclusions.IsEmpty && _exclusions.TryFind(DayOf(occurrenceMs), out firstDay, out lastDay))
+            || IsSkippedByCalendar(occurrenceMs, ref firstDay, ref lastDay);
     }
 
     private long LocalSeconds(long occurrenceMs)

@@ -18,6 +18,15 @@ public sealed record ScheduleDefinition
     /// <summary>Local dates on which the schedule does not fire.</summary>
     public IReadOnlyList<DateRange> Exclusions { get; init; } = [];
 
+    /// <summary>The name of the schedule's calendar, for descriptions; empty for none.</summary>
+    public string CalendarName { get; init; } = "";
+
+    /// <summary>The calendar's days. Null treats every day as a business day.</summary>
+    public BusinessCalendar? Calendar { get; init; }
+
+    /// <summary>Moving occurrences requires that all rules have the same single time of day.</summary>
+    public NonBusinessDayPolicy NonBusinessDay { get; init; }
+
     /// <summary>
     /// What happens to local times that do not exist. Null: <see cref="GapPolicy.Shift"/> for RRULE, otherwise
     /// <see cref="GapPolicy.NextValid"/>.

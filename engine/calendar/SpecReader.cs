@@ -26,11 +26,11 @@ internal static class SpecReader
         }
 
         if (definition.Specs.Any(static spec => spec is FixedDelaySpec)
-            && definition.Specs.Count + definition.Exclusions.Count > 1)
+            && definition.Specs.Count + definition.Exclusions.Count + definition.CalendarName.Length > 1)
         {
             throw new CalendarException(
                 CalendarError.Invalid, "fixed-delay", 0,
-                "A fixed delay cannot be combined with other rules or with excluded dates. Remove one or the other.");
+                "A fixed delay cannot be combined with other rules, excluded dates or a calendar. Remove them.");
         }
 
         return [.. definition.Specs.Select(spec => Read(definition, spec, zone, budget))];

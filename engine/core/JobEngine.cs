@@ -52,6 +52,7 @@ public sealed partial class JobEngine : IDisposable
     private readonly ScheduleHandler _scheduleHandler;
     private readonly OccurrencePlanHandler _planHandler;
     private readonly TimeAdvanceHandler _timeAdvanceHandler;
+    private readonly CalendarHandler _calendarHandler;
     private readonly GrantHandler _grantHandler;
     private readonly AckHandler _ackHandler;
     private readonly LeaseExpiryHandler _leaseExpiryHandler;
@@ -89,12 +90,13 @@ public sealed partial class JobEngine : IDisposable
         _submitHandler = new SubmitHandler(entry, runs, queues, history, scheduleRuns, lookup, uniqueKeys, runFactory);
         _scheduleHandler = new ScheduleHandler(entry, reads, runs, queues, history, schedules, scheduleRuns, firing);
         _planHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, zones);
+        _calendarHandler = new CalendarHandler(entry, queues, schedules);
         _grantHandler = new GrantHandler(entry, queues, ready, leases);
         _ackHandler = new AckHandler(entry, reads, runs, queues, leases, history, moves, lookup);
         _leaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, moves, lookup);
         _timeAdvanceHandler = new TimeAdvanceHandler(
             entry, runs, history, clockRewinder, new DueTicketHandler(runs, queues, ready, schedules),
-            [ready, firing, moves, _leaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready)],
+            [ready, firing, moves, _leaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), _calendarHandler],
             [
                 zones.ForgetOldParts, changes.ForgetOld, _bulk.RemoveExpired, queues.ForgetDeleted,
                 sweeper.SweepIfWasteful,
@@ -109,6 +111,7 @@ public sealed partial class JobEngine : IDisposable
         Sessions = new SessionQueries(_entry, _queues, _ready, _leases);
         Schedules = new ScheduleQueries(_entry, _queues, _schedules, _scheduleRuns, _builds, _scheduleHandler);
         Planning = new PlanningQueries(_entry, _schedules, _zones);
+        Calendars = new CalendarQueries(_schedules.Calendars, _calendarHandler);
         Batches = new BatchQueries(_batches);
         BulkOperations = new BulkOperationQueries(_bulk);
         Cluster = new ClusterQueries(_tokens, _settings, _alerts, _notices, _audit);
@@ -124,6 +127,7 @@ public sealed partial class JobEngine : IDisposable
     public SessionQueries Sessions { get; }
     public ScheduleQueries Schedules { get; }
     public PlanningQueries Planning { get; }
+    public CalendarQueries Calendars { get; }
     public BatchQueries Batches { get; }
     public BulkOperationQueries BulkOperations { get; }
     public ClusterQueries Cluster { get; }
@@ -276,7 +280,7 @@ public sealed partial class JobEngine : IDisposable
             PutQueue put => _queueCommands.Put(put),
             PauseQueue pause => _queueCommands.Pause(pause),
             DeleteQueue delete => _queueCommands.Delete(delete),
-            DeleteNamespace delete => _queueCommands.Delete(delete),
+            DeleteNamespace delete => Delete(delete),
             SubmitJobs submit => _submitHandler.Submit(submit),
             SubmitBlock submit => _submitHandler.Submit(submit),
             CancelJobs cancel => _jobMutationHandler.Cancel(cancel),
@@ -295,6 +299,8 @@ public sealed partial class JobEngine : IDisposable
             PutSchedules put => _scheduleHandler.Put(put),
             ChangeSchedules change => _scheduleHandler.Change(change),
             PlanOccurrences next => _planHandler.Plan(next),
+            PutCalendar put => _calendarHandler.Put(put),
+            DeleteCalendar delete => _calendarHandler.Delete(delete),
             InstallTimeZoneData install => _zones.Install(install),
             ClaimScheduleSet claim => _builds.Claim(claim),
             CreateToken create => _tokens.Create(create),
@@ -314,6 +320,17 @@ public sealed partial class JobEngine : IDisposable
             ReleaseRuns release => _leaseExpiryHandler.Release(release),
             _ => throw new ArgumentOutOfRangeException(nameof(command), command, "Unknown command."),
         };
+    }
+
+    private Result Delete(DeleteNamespace delete)
+    {
+        var result = _queueCommands.Delete(delete);
+        if (result.Code == ResultCode.Done)
+        {
+            _calendarHandler.RemoveAll(delete.Name);
+        }
+
+        return result;
     }
 
     private Result Found(Genesis genesis)

@@ -189,6 +189,15 @@ public static class Limits
     /// </summary>
     public const int SchedulesMax = 10_000_000;
 
+    /// <summary>The maximum number of named calendars in a cluster.</summary>
+    public const int CalendarsMax = 1_000;
+
+    /// <summary>The maximum number of named calendars in a namespace.</summary>
+    public const int CalendarsPerNamespace = 100;
+
+    /// <summary>The maximum size of a calendar in bytes, which is enough for more than 2,000 dates.</summary>
+    public const int CalendarBytesMax = 32 * 1024;
+
     /// <summary>The maximum number of schedule sets for which application builds are tracked.</summary>
     public const int SetsMax = 10_000;
 

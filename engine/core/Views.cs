@@ -163,6 +163,15 @@ public readonly record struct PlanningRequest(
     /// <summary>The due time of the last planned catch-up run; 0 for none.</summary>
     public long MissedDueMs { get; init; }
 
+    /// <summary>The schedule's calendar; null for none.</summary>
+    public CalendarView? Calendar { get; init; }
+
+    /// <summary>
+    /// For the first plan after a put, the time of the put. Occurrences that the calendar moves to this time or earlier
+    /// precede the definition. Otherwise null.
+    /// </summary>
+    public long? MovedAfterMs { get; init; }
+
     /// <summary>When the last run finished; 0 for never.</summary>
     public long FinishedMs { get; init; }
 
@@ -225,6 +234,9 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
 
     /// <inheritdoc cref="SchedulePolicy.HasFixedDelay"/>
     public bool HasFixedDelay { get; init; }
+
+    /// <summary>The schedule's calendar; null for none.</summary>
+    public CalendarView? Calendar { get; init; }
 
     /// <summary>Whether the last finished run failed.</summary>
     public bool HasLastRunFailed => FailedMs > SucceededMs;

@@ -412,6 +412,12 @@ internal static class ApiErrors
             $"Job '{what}' belongs to a schedule with a fixed delay, and another of its runs is active. Wait for that "
                 + "run to finish, or cancel it.",
             ("id", what)),
+        ResultCode.CalendarNotFound => new(StatusCode.NotFound, ErrorReason.CalendarNotFound,
+            $"The calendar of schedule '{what}' does not exist. Create it first: schedctl calendar put"),
+        ResultCode.TooManyCalendars => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
+            $"Cannot add calendar '{what}': the limit is {Limits.CalendarsPerNamespace} per namespace and "
+                + $"{Limits.CalendarsMax} per cluster. Delete unused calendars.",
+            ("limit", "calendars")),
         ResultCode.ScheduleNotFound => new(StatusCode.NotFound, ErrorReason.ScheduleNotFound,
             $"There is no schedule '{what}' in this namespace.", ("schedule", what)),
         ResultCode.RevisionConflict => new(StatusCode.Aborted, ErrorReason.EtagMismatch,

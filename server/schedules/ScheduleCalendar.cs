@@ -25,7 +25,8 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 
     private static readonly byte[] ReportedQueue = Encoding.UTF8.GetBytes(PingQueue.Of(""));
 
-    private readonly Dictionary<(string Owner, ByteString Times), Schedule> _known = [];
+    private readonly Dictionary<(string Owner, ByteString Times, long Calendar), Schedule> _known = [];
+    private readonly Dictionary<long, BusinessCalendar> _calendars = [];
 
     private readonly InstalledZones _installed = new();
     private readonly StepBudget _budget = new(0);
@@ -45,11 +46,13 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         }
     }
 
-    public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false)
+    public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
     {
         _budget.Renew(isQuick ? QuickStepsMax : StepsMax);
         var times = TimesOf(definition);
-        var schedule = _known.TryGetValue(("", times), out var known) ? known : Read(definition, times);
+        var schedule = _known.TryGetValue(("", times, holidays?.Revision ?? 0), out var known)
+            ? known
+            : Read(definition, times, holidays);
         return IsReported(definition) ? schedule with { EarlyMs = (long)PingQueue.Early.TotalMilliseconds } : schedule;
     }
 
@@ -79,7 +82,7 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         return ByteString.Empty;
     }
 
-    private Schedule Read(ReadOnlyMemory<byte> definition, ByteString times)
+    private Schedule Read(ReadOnlyMemory<byte> definition, ByteString times, CalendarView? holidays)
     {
         var stored = ScheduleSpec.Parser.ParseFrom(definition.Span);
 
@@ -87,16 +90,25 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         // Other schedules with the same timing rules share one entry.
         var dependsOnOwner = stored.Times.Cron.Any(static pattern => pattern.Contains('H', StringComparison.Ordinal));
         var owner = dependsOnOwner ? stored.Name : "";
-        if (!_known.TryGetValue((owner, times), out var schedule))
+        var revision = holidays?.Revision ?? 0;
+        if (!_known.TryGetValue((owner, times, revision), out var schedule))
         {
-            schedule = new Schedule(ScheduleTimesReader.Read(stored, ZonesFor(stored.Times.TimeZone), _budget));
-            if (_known.Count == KnownMax)
+            if (_known.Count == KnownMax || _calendars.Count > Engine.Limits.CalendarsMax)
             {
                 _known.Clear();
+                _calendars.Clear();
             }
 
+            if (holidays is not null && !_calendars.ContainsKey(revision))
+            {
+                _calendars.Add(revision, CalendarCodec.Compile(holidays.Data));
+            }
+
+            schedule = new Schedule(ScheduleTimesReader.Read(
+                stored, ZonesFor(stored.Times.TimeZone), _budget, _calendars.GetValueOrDefault(revision)));
+
             // Copy the key: a slice would keep the whole record in memory.
-            _known.Add((owner, ByteString.CopyFrom(times.Span)), schedule);
+            _known.Add((owner, ByteString.CopyFrom(times.Span), revision), schedule);
         }
 
         return schedule;
@@ -116,6 +128,8 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
         public bool TryNext(long afterMs, out long fireTimeMs) => Times.TryNext(afterMs, out fireTimeMs);
 
         public bool TryPrevious(long beforeMs, out long fireTimeMs) => Times.TryPrevious(beforeMs, out fireTimeMs);
+
+        public long MovedTo(long fireTimeMs) => Times.MovedTo(fireTimeMs);
 
         public int DayOf(long ms) => Times.DayOf(ms);
 

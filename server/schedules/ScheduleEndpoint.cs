@@ -133,7 +133,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         var (puts, faults) = await MergeAsync(request, space, epoch, context);
         await _guard.CheckAsync(caller, space, puts, faults, context.CancellationToken);
         var intervalMsMin = node.Host.Read(engine => engine.Namespaces.ScheduleIntervalMs(space));
-        var requests = new ScheduleRequests(epoch, space, node.Zones, caller, intervalMsMin);
+        var calendarOf = CalendarsOf(space);
+        var requests = new ScheduleRequests(epoch, space, node.Zones, caller, intervalMsMin, calendarOf);
         var specs = await ReadAsync(requests, puts, faults, context);
         var results = faults.Select(static error => new ScheduleResult { Error = error?.ToItem() }).ToArray();
 
@@ -160,7 +161,8 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 var messages = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs);
                 foreach (var (i, spec) in specs.Where(each => results[each.Key].Changed is not null))
                 {
-                    var (next, description) = await AskCalendarAsync(context, () => messages.Foresee(spec.Definition));
+                    var (next, description) = await AskCalendarAsync(
+                        context, () => messages.Foresee(spec.Definition, calendarOf(spec.Rules.Calendar ?? "")));
                     results[i].Changed.Next.Add(next);
                     results[i].Changed.Description = description;
                 }

@@ -3,6 +3,7 @@ using Sched.Calendar;
 using Sched.Engine;
 using Sched.Server.Jobs;
 using Sched.V1;
+using Sched.Wire.Api;
 using Schedule = Sched.V1.Schedule;
 using ScheduleSpec = Sched.V1.ScheduleSpec;
 
@@ -77,23 +78,26 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
 
         // With a fixed delay, only a planned occurrence is known.
         var fromMs = view.Armed.Count > 0 ? view.Armed[0].FireTimeMs : view.KnownMs + 1;
-        var next = NextOf(revision.Template!.Definition, fromMs, view.Armed);
+        var next = NextOf(revision.Template!.Definition, CalendarCodec.Compile(view.Calendar), fromMs, view.Armed);
         return view.HasFixedDelay ? [.. next.Take(view.Armed.Count)] : next;
     }
 
     /// <summary>Previews the fire times of a definition that has not been stored.</summary>
-    public (List<UpcomingOccurrence> Next, string Description) Foresee(ReadOnlyMemory<byte> definition) => (
-        NextOf(definition, nowMs + 1, []),
+    public (List<UpcomingOccurrence> Next, string Description) Foresee(
+        ReadOnlyMemory<byte> definition, BusinessCalendar? calendar) => (
+        [.. NextOf(definition, calendar, nowMs + 1, []).Where(next => Times.CeilingMs(next.Due) > epochUnixMs + nowMs)],
         ScheduleTimesReader.Description(ScheduleSpec.Parser.ParseFrom(definition.Span), epochUnixMs + nowMs));
 
     private List<UpcomingOccurrence> NextOf(
-        ReadOnlyMemory<byte> definition, long fromMs, IReadOnlyList<PlannedOccurrence> armed)
+        ReadOnlyMemory<byte> definition, BusinessCalendar? calendar, long fromMs,
+        IReadOnlyList<PlannedOccurrence> armed)
     {
         var next = new List<UpcomingOccurrence>();
         var budget = new StepBudget(ScheduleTimesValidator.StepsMax);
         try
         {
-            next.AddRange(ScheduleTimesReader.Read(ScheduleSpec.Parser.ParseFrom(definition.Span), zones, budget)
+            next.AddRange(ScheduleTimesReader
+                .Read(ScheduleSpec.Parser.ParseFrom(definition.Span), zones, budget, calendar)
                 .Explain(epochUnixMs + fromMs, EndOfCalendarUnixMs, all: true)
                 .Take(LookedAtMax)
                 .Where(static row => row.Fires)
@@ -117,9 +121,11 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
 
     /// <summary>
     /// Returns the due time to display. A run for an external job becomes due before its fire time so that it can
-    /// accept an early ping, but users expect to see the fire time.
+    /// accept an early ping, but users expect to see the fire time. A run that is due much earlier was moved by its
+    /// calendar.
     /// </summary>
-    public static long ShownDueMs(long dueMs, long fireTimeMs) => Math.Max(dueMs, fireTimeMs);
+    public static long ShownDueMs(long dueMs, long fireTimeMs) =>
+        fireTimeMs - dueMs <= PingQueue.Early.TotalMilliseconds ? Math.Max(dueMs, fireTimeMs) : dueMs;
 
     public static DaySummary Of(ScheduleDay day) => new()
     {
@@ -145,7 +151,9 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
         {
             ScheduledFireTime = Times.FromUnixMs(fireTimeMs),
             Due = Times.FromUnixMs(
-                known == default ? fireTimeMs : epochUnixMs + ShownDueMs(known.DueMs, known.FireTimeMs)),
+                known == default
+                    ? row.MovedToMs ?? fireTimeMs
+                    : epochUnixMs + ShownDueMs(known.DueMs, known.FireTimeMs)),
             Local = local.ToString("yyyy-MM-dd'T'HH:mm:sszzz", CultureInfo.InvariantCulture),
             Reason = WordOf(row.Reason),
         };
@@ -170,6 +178,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
         Reason.GapShifted => "gap_shifted",
         Reason.OverlapFirst => "overlap_first",
         Reason.OverlapSecond => "overlap_second",
+        Reason.Moved => "moved",
         _ => "",
     };
 }

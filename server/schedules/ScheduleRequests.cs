@@ -17,7 +17,7 @@ namespace Sched.Server.Schedules;
 /// <summary>Validates schedules in requests and converts them for the engine.</summary>
 internal sealed class ScheduleRequests(
     long epochUnixMs, string space, ZoneData zones, Caller caller,
-    long intervalMsMin = Limits.ScheduleIntervalMsDefault)
+    long intervalMsMin = Limits.ScheduleIntervalMsDefault, Func<string, BusinessCalendar?>? calendarOf = null)
 {
     /// <summary>The maximum length of a schedule name.</summary>
     /// <remarks>
@@ -35,7 +35,7 @@ internal sealed class ScheduleRequests(
         // would count as a change.
         Owner = caller.IsOwnOnly ? caller.Principal.Owner : 0,
     };
-    private readonly ScheduleTimesValidator _times = new(space, zones, intervalMsMin);
+    private readonly ScheduleTimesValidator _times = new(space, zones, intervalMsMin, calendarOf ?? (static _ => null));
 
     /// <summary>The queue names, indexed by <see cref="NewJob.Queue"/>.</summary>
     public string[] Queues => _jobs.Queues;
@@ -91,7 +91,12 @@ internal sealed class ScheduleRequests(
                 Revision = revision,
                 Version = put.Version,
                 VersionOwner = caller.KeyOwnerIn(space),
-                Rules = RulesOf(schedule.Policy) with { HasFixedDelay = schedule.Times!.FixedDelay.Length > 0 },
+                Rules = RulesOf(schedule.Policy) with
+                {
+                    HasFixedDelay = schedule.Times!.FixedDelay.Length > 0,
+                    Calendar = schedule.Times.Calendar.Length > 0 ? schedule.Times.Calendar : null,
+                    MovesOccurrences = schedule.Times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip,
+                },
                 Definition = DefinitionOf(schedule, ScheduleTimesReader.OwnerOf(space, schedule.Name)),
                 IsPaused = schedule.Paused,
             };
@@ -108,8 +113,13 @@ internal sealed class ScheduleRequests(
     public EngineSpec Backfill(in JobRecord revision, string name, BackfillScheduleRequest request)
     {
         var (from, to) = (request.From, request.To);
-        var rules = new EngineRules { ConcurrentMax = Math.Max(1, request.MaxConcurrency) };
-        var original = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span);
+        var rules = new EngineRules
+        {
+            ConcurrentMax = Math.Max(1, request.MaxConcurrency),
+            Calendar = revision.Template!.Rules.Calendar,
+            MovesOccurrences = revision.Template.Rules.MovesOccurrences,
+        };
+        var original = ScheduleSpec.Parser.ParseFrom(revision.Template.Definition.Span);
         if (revision.Template.Rules.HasFixedDelay)
         {
             throw ApiErrors.InvalidField(

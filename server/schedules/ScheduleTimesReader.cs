@@ -12,13 +12,15 @@ internal static class ScheduleTimesReader
     public static string OwnerOf(string space, string name) => $"{space}/{name}";
 
     /// <summary>Reads a stored definition.</summary>
-    public static CompiledSchedule Read(ScheduleSpec stored, ZoneData zones, StepBudget budget) =>
-        Read(stored.Times, stored.Name, zones, budget);
+    public static CompiledSchedule Read(
+        ScheduleSpec stored, ZoneData zones, StepBudget budget, BusinessCalendar? calendar = null) =>
+        Read(stored.Times, stored.Name, zones, budget, calendar);
 
     /// <param name="owner">The result of <see cref="OwnerOf"/>.</param>
     public static CompiledSchedule Read(
-        ScheduleTimes times, string owner, ZoneData zones, StepBudget? budget = null) =>
-        new(DefinitionOf(times, owner), zones, budget);
+        ScheduleTimes times, string owner, ZoneData zones, StepBudget? budget = null,
+        BusinessCalendar? calendar = null) =>
+        new(DefinitionOf(times, owner) with { Calendar = calendar }, zones, budget);
 
     /// <summary>Describes a stored schedule in English. A start time in the past is omitted.</summary>
     public static string Description(ScheduleSpec stored, long nowUnixMs)
@@ -37,6 +39,8 @@ internal static class ScheduleTimesReader
             Zone = times.TimeZone.Length == 0 ? "UTC" : times.TimeZone,
             Specs = [.. SpecsOf(times)],
             Exclusions = [.. times.Exclude.Select(DateRange.Parse)],
+            CalendarName = times.Calendar,
+            NonBusinessDay = (Sched.Calendar.NonBusinessDayPolicy)Math.Max(0, (int)times.NonBusinessDay - 1),
             Gap = times.DstGap == DstGapPolicy.Unspecified ? null : (GapPolicy)times.DstGap,
             DstRepeat = times.DstRepeat == DstRepeatPolicy.Unspecified
                 ? OverlapPolicy.Auto

@@ -13,7 +13,9 @@ namespace Sched.Server.Schedules;
 /// <param name="intervalMsMin">
 /// The shortest allowed time between two occurrences of a schedule, in milliseconds.
 /// </param>
-internal sealed class ScheduleTimesValidator(string space, ZoneData zones, long intervalMsMin)
+/// <param name="calendarOf">Finds one of the namespace's calendars by name; null if it does not exist.</param>
+internal sealed class ScheduleTimesValidator(
+    string space, ZoneData zones, long intervalMsMin, Func<string, BusinessCalendar?> calendarOf)
 {
     /// <summary>
     /// The maximum number of calendar steps to validate the schedules in one request: at most two seconds of work. A
@@ -58,6 +60,26 @@ internal sealed class ScheduleTimesValidator(string space, ZoneData zones, long 
                 $"{field}.{(Enum.IsDefined(times.DstGap) ? "dst_repeat" : "dst_gap")}", "it has an unknown value.");
         }
 
+        if (!Enum.IsDefined(times.NonBusinessDay) || (times.NonBusinessDay != 0 && times.Calendar.Length == 0))
+        {
+            return ApiErrors.InvalidField(
+                $"{field}.non_business_day", "it requires a calendar, and must be SKIP, NEXT or PREVIOUS.");
+        }
+
+        // The engine knows only the due time of a moved run, so a put during its jitter delay could lose it.
+        if (times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip
+            && schedule.Policy?.Jitter is not (null or { Seconds: 0, Nanos: 0 }))
+        {
+            return ApiErrors.InvalidField(
+                $"{field}.non_business_day",
+                "a schedule with jitter cannot move its runs. To spread them, use H in the cron expression instead.");
+        }
+
+        if (times.Calendar.Length > 0 && ScheduleRequests.NameError($"{field}.calendar", times.Calendar) is { } error)
+        {
+            return error;
+        }
+
         return _spentBy is null ? Ask(field, times, schedule.Name) : ApiErrors.InvalidField(
             field, $"{_spentBy} has exhausted this request's computation budget. Send this schedule in a separate "
                 + "request.");
@@ -72,10 +94,11 @@ internal sealed class ScheduleTimesValidator(string space, ZoneData zones, long 
         var owner = ScheduleTimesReader.OwnerOf(space, name);
         try
         {
-            var compiled = ScheduleTimesReader.Read(times, owner, zones, _budget);
+            var calendar = times.Calendar.Length == 0 ? null : calendarOf(times.Calendar);
+            var compiled = ScheduleTimesReader.Read(times, owner, zones, _budget, calendar);
             return !compiled.TryNext(-1, out _)
                 ? ApiErrors.NeverFires(
-                    field, "nothing between 1970 and 2199 matches. Check start, end and exclusions.")
+                    field, "nothing between 1970 and 2199 matches. Check start, end, exclusions and the calendar.")
                 : compiled.FindCloser(intervalMsMin) is { } gapMs ? TooOften(field, gapMs)
                 : null;
         }
@@ -95,6 +118,7 @@ internal sealed class ScheduleTimesValidator(string space, ZoneData zones, long 
                     | AskWithout(static rest => rest.TimeZone = "UTC"),
                 _ when e.Field == "fixed-delay" || (e.Field == "duration" && times.Every.Count == 0) =>
                     ApiErrors.InvalidField($"{field}.fixed_delay", e.Message),
+                _ when e.Field == "non-business-day" => ApiErrors.InvalidField($"{field}.non_business_day", e.Message),
                 _ when e.Field == "exclude" => ApiErrors.InvalidField($"{field}.exclude", e.Message)
                     | AskWithout(static rest => rest.Exclude.Clear()),
                 _ => AskEach(field, times, owner) ?? ApiErrors.InvalidField(field, e.Line),

@@ -18,6 +18,7 @@ public sealed class ReferenceModel
     private readonly BatchRules _batches;
     private readonly AdvanceRules _advances;
     private readonly RewindRules _rewinds;
+    private readonly CalendarRules _calendars;
     private readonly BuildRules _builds;
     private readonly TokenRules _tokens = new();
     private readonly AlertRules _alerts = new();
@@ -42,6 +43,7 @@ public sealed class ReferenceModel
         _advances = new AdvanceRules(_state, _schedules, _bulk);
         _rewinds = new RewindRules(_state);
         _builds = new BuildRules(_state);
+        _calendars = new CalendarRules(_state);
         _sessions = new SessionRules(_state);
         _grants = new GrantRules(_state);
         _acks = new AckRules(_state);
@@ -149,6 +151,12 @@ public sealed class ReferenceModel
                 break;
             case ChangeAlerts or SilenceAlert or AckNotifications:
                 _alerts.Check(command, result);
+                break;
+            case PutCalendar put:
+                _calendars.Check(put, result);
+                break;
+            case DeleteCalendar delete:
+                _calendars.Check(delete, result);
                 break;
             case ClaimScheduleSet claim:
                 _builds.Check(claim, result);

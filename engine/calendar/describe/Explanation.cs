@@ -28,6 +28,12 @@ public enum Reason
 
     /// <summary>The local time matches, but its date is excluded.</summary>
     Excluded = 8,
+
+    /// <summary>The date is not a business day, so the schedule fires at <see cref="Explanation.MovedToMs"/>.</summary>
+    Moved = 9,
+
+    /// <summary>The occurrence is moved to the time of another occurrence, and they start one run.</summary>
+    Merged = 10,
 }
 
 /// <summary>A time that matches a schedule, with the reason why the schedule fires or skips it.</summary>
@@ -41,6 +47,9 @@ public enum Reason
 public readonly record struct Explanation(
     long? FireTimeMs, long LocalMs, int OffsetSeconds, Reason Reason, bool Fires)
 {
+    /// <summary>Where the calendar moves the occurrence, in Unix milliseconds; null if it does not.</summary>
+    public long? MovedToMs { get; init; }
+
     /// <summary>Sort key: the fire time, or the time of the clock change for a nonexistent local time.</summary>
     internal long OrderMs { get; init; }
 

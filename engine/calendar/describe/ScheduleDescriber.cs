@@ -119,7 +119,13 @@ public static class ScheduleDescriber
             : $", except on {days.Sum(static range => range.LastDay - range.FirstDay + 1)} days";
         var start = definition.StartMs is { } startMs ? $", not before {FormatUtc(startMs)}" : "";
         var end = definition.EndMs is { } endMs ? $", only before {FormatUtc(endMs)}" : "";
-        return except + start + end;
+        var calendar = definition.CalendarName.Length == 0 ? "" : definition.NonBusinessDay switch
+        {
+            NonBusinessDayPolicy.Next => $", or on the next business day of calendar {definition.CalendarName}",
+            NonBusinessDayPolicy.Previous => $", or on the previous business day of calendar {definition.CalendarName}",
+            _ => $", on business days of calendar {definition.CalendarName}",
+        };
+        return calendar + except + start + end;
     }
 
     private static string Dates(DateRange range) => range.FirstDay == range.LastDay

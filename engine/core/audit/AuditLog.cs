@@ -102,6 +102,8 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
             new AuditRow(AuditAction.StartBulkOperation, cancel.Namespace, [cancel.Id]),
         AcceptBatch accept => new AuditRow(AuditAction.AcceptBatch, accept.Namespace, [accept.Name]),
         StopBulkOperation stop => new AuditRow(AuditAction.StopBulkOperation, stop.Namespace, [stop.Id]),
+        PutCalendar put => new AuditRow(AuditAction.PutCalendar, put.Namespace, [put.Name]),
+        DeleteCalendar delete => new AuditRow(AuditAction.DeleteCalendar, delete.Namespace, [delete.Name]),
         InstallTimeZoneData install => new AuditRow(AuditAction.InstallTimeZoneData, "", [install.Version]),
         StepTime or RewindTime => new AuditRow(AuditAction.CorrectTime, "", []),
         ResumeCluster => new AuditRow(AuditAction.ResumeCluster, "", []),
@@ -136,7 +138,7 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
 
     private static bool HasNoSettings(Command command) =>
         command is RecordAuditEvent or CreateToken or RevokeTokens or PutSetting or DeleteQueue or DeleteNamespace
-            or SilenceAlert or AcceptBatch or CloseBatch { Cancel: not null };
+            or SilenceAlert or AcceptBatch or CloseBatch { Cancel: not null } or PutCalendar or DeleteCalendar;
 
     private bool IsNormalWork => entry.Caller == EntryHeader.LeaderName;
 

@@ -78,6 +78,8 @@ public enum AuditAction : byte
     AuthFailed = 34,
     FinalizeUpgrade = 35,
     AcceptBatch = 36,
+    PutCalendar = 37,
+    DeleteCalendar = 38,
 }
 
 /// <summary>Records an audit event for a change outside the engine, such as a membership change.</summary>

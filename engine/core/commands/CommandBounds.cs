@@ -104,8 +104,11 @@ internal static class CommandBounds
             }
         }
 
-        return Hold(step.Job);
+        return Hold(step.Job) && (step.Calendar is not { } calendar || Hold(calendar, step.Skipped));
     }
+
+    public static bool Hold(PutCalendar put) =>
+        put.Name.Length is > 0 and <= NameBytesMax && put.Data.Length <= Limits.CalendarBytesMax && IsDay(put.LastDay);
 
     public static bool Hold(StartBulkOperation start) =>
         start.Id.Length is > 0 and <= Limits.IdCharsMax
@@ -149,12 +152,19 @@ internal static class CommandBounds
         && rules.PauseAfterFailures is >= 0 and <= Limits.RunsPerSchedule
         && rules.MissedMax is >= 0 and <= Limits.MissedMax
         && rules.RunsMax >= 0
-        && (!rules.HasFixedDelay || rules is { Overlap: ScheduleOverlap.Skip, ConcurrentMax: <= 1 })
+        && (!rules.HasFixedDelay || rules is { Overlap: ScheduleOverlap.Skip, ConcurrentMax: <= 1, Calendar: null })
+        && (!rules.MovesOccurrences || rules.Calendar is not null)
         && rules.MisfireThresholdMs is >= 0 and <= Limits.MisfireThresholdMsMax
         && IsSpan(rules.WindowMs)
         && IsSpan(rules.MissedIntervalMs)
         && IsSpan(rules.LateAfterMs)
         && IsSpan(rules.JitterMs);
+
+    private static bool Hold(CalendarPlan plan, SkippedOccurrences? skipped) =>
+        plan.SkippedAs is ScheduleOutcome.None or ScheduleOutcome.SkippedMisfire or ScheduleOutcome.SkippedPaused
+        && skipped is null or { LastMs: <= Limits.DueMsMax }
+        && Array.TrueForAll(plan.Merged, static merged => merged.FirstMs <= merged.LastMs
+            && merged is { Count: >= 0, FirstMs: >= OccurrenceRow.FirstMsMin, LastMs: <= Limits.DueMsMax });
 
     private static bool Hold(in RunLimit limit)
     {

@@ -153,4 +153,11 @@ public enum ResultCode : byte
 
     /// <summary>The job's schedule has a fixed delay, and another of its runs is live.</summary>
     ScheduleBusy = 54,
+
+    CalendarNotFound = 55,
+
+    /// <summary>A schedule uses the calendar, so it cannot be deleted.</summary>
+    CalendarInUse = 56,
+
+    TooManyCalendars = 57,
 }

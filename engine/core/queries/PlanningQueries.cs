@@ -61,7 +61,7 @@ public sealed class PlanningQueries
             {
                 // With the new time zone data, the next occurrence may be earlier than the armed one, so replan from
                 // the current time.
-                var afterMs = Math.Min(row.First.FireTimeMs - 1, _entry.ClockMs);
+                var afterMs = row.ArmedAfterMs(_entry.ClockMs);
                 outdated.Add(RequestOf(in row, afterMs, armed: 0) with { ReplacesMs = row.First.FireTimeMs });
             }
         }
@@ -82,6 +82,8 @@ public sealed class PlanningQueries
     {
         MissedDueMs = _schedules.History.Of(in row).MissedDueMs,
         FinishedMs = _schedules.History.Of(in row).FinishedMs,
+        Calendar = _schedules.Calendars.Of(in row),
+        MovedAfterMs = row.MovesOccurrences ? _schedules.Calendars[row.Seq].MovedAfterMs : null,
         BytesMax = 1L << row.Terms.SizeClass,
         Passed = _schedules.FiredRanges.Of(row.Seq, afterMs),
     };

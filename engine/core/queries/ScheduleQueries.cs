@@ -240,10 +240,11 @@ public sealed class ScheduleQueries
             FailedMs = history.FailedMs,
             FinishedMs = history.FinishedMs,
             HasFixedDelay = row.HasFixedDelay,
+            Calendar = _schedules.Calendars.Of(in row),
             LateSinceMs = LateSince(in row),
             UsualRunMs = history.UsualRunMs,
             RecentRuns = row.History < 0 ? [] : _schedules.History.RecentOf(in row),
-            Totals = row.History < 0 ? [] : [.. history.Totals],
+            Totals = row.History < 0 ? [] : [0, .. history.Totals],
         };
     }
 }

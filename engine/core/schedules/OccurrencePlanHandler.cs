@@ -38,7 +38,8 @@ internal sealed class OccurrencePlanHandler(
 
         ref var row = ref schedules[slot];
         if (row.Revision != step.Revision || zonesOfStep != zones.File.Number
-            || !Continues(in row, in step) || !IsInOrder(in step))
+            || (step.Calendar?.Revision ?? 0) != (schedules.Calendars.Of(in row)?.Revision ?? 0)
+            || !Continues(in row, in step) || !IsInOrder(in row, in step))
         {
             return ResultCode.RevisionConflict;
         }
@@ -59,9 +60,14 @@ internal sealed class OccurrencePlanHandler(
         }
 
         row.Zones = row.Armed == 0 ? zonesOfStep : row.Zones;
+        if (row.MovesOccurrences)
+        {
+            schedules.Calendars[row.Seq] = schedules.Calendars[row.Seq] with { MovedAfterMs = null };
+        }
+
         if (step.Skipped is { } skipped)
         {
-            Skip(slot, in skipped, step.SkippedDays);
+            Skip(ref row, in skipped, in step);
         }
 
         // Accept occurrences until the log entry's byte budget is spent. The leader plans the remaining occurrences
@@ -69,7 +75,7 @@ internal sealed class OccurrencePlanHandler(
         var taken = 0;
         while (taken < step.Occurrences.Length
             && (taken < ScheduleTable.OccurrencesAhead || entry.ScheduleBytesLeft > 0)
-            && TryTake(slot, in step, in step.Occurrences[taken]))
+            && TryTake(slot, in step, taken))
         {
             taken++;
         }
@@ -92,12 +98,13 @@ internal sealed class OccurrencePlanHandler(
         ? row.First.Seq != 0 && row.First.FireTimeMs == replacedMs && step.AfterMs < replacedMs
         : row.KnownMs == step.AfterMs && row.NeedsOccurrences;
 
-    private bool IsInOrder(in ScheduleStep step)
+    private bool IsInOrder(in ScheduleRow row, in ScheduleStep step)
     {
         var lastMs = step.AfterMs;
         if (step.Skipped is { } skipped)
         {
-            if (skipped.FirstMs <= lastMs || skipped.LastMs < skipped.FirstMs || skipped.LastMs > entry.ClockMs)
+            if (skipped.FirstMs <= lastMs || skipped.LastMs < skipped.FirstMs
+                || (skipped.LastMs > entry.ClockMs && !row.MovesOccurrences))
             {
                 return false;
             }
@@ -105,38 +112,47 @@ internal sealed class OccurrencePlanHandler(
             lastMs = skipped.LastMs;
         }
 
-        foreach (ref readonly var occurrence in step.Occurrences.AsSpan())
+        for (var i = 0; i < step.Occurrences.Length; i++)
         {
-            if (occurrence.FireTimeMs <= lastMs)
+            var (ms, merged) = (step.Occurrences[i].FireTimeMs, MergedOf(in row, in step, i));
+            if ((merged.Count == 0 ? ms : Math.Min(ms, merged.FirstMs)) <= lastMs)
             {
                 return false;
             }
 
-            lastMs = occurrence.FireTimeMs;
+            lastMs = merged.Count == 0 ? ms : Math.Max(ms, merged.LastMs);
         }
 
         return true;
     }
 
-    private void Skip(int slot, in SkippedOccurrences skipped, int[]? days)
+    private static SkippedOccurrences MergedOf(in ScheduleRow row, in ScheduleStep step, int index) =>
+        row.MovesOccurrences ? step.Calendar!.Merged.ElementAtOrDefault(index) : default;
+
+    private void Skip(ref ScheduleRow row, in SkippedOccurrences skipped, in ScheduleStep step)
     {
-        ref var row = ref schedules[slot];
-        var isOfPause = skipped.LastMs <= row.PausedUntilMs;
-        var outcome = isOfPause ? ScheduleOutcome.SkippedPaused : ScheduleOutcome.SkippedMisfire;
-        schedules.History.AddSkipped(ref row, outcome, in skipped, days ?? []);
+        var outcome = row.MovesOccurrences ? step.Calendar!.SkippedAs
+            : skipped.LastMs <= row.PausedUntilMs ? ScheduleOutcome.SkippedPaused
+            : ScheduleOutcome.SkippedMisfire;
         row.KnownMs = skipped.LastMs;
-        if (!isOfPause)
+        if (outcome != ScheduleOutcome.None)
         {
-            schedules.History.ExpectSuccessSince(ref row, skipped.FirstMs);
+            schedules.History.AddSkipped(ref row, outcome, in skipped, step.SkippedDays ?? []);
+        }
+
+        if (outcome == ScheduleOutcome.SkippedMisfire)
+        {
+            schedules.History.ExpectSuccessSince(ref row, row.MovesOccurrences ? entry.ClockMs : skipped.FirstMs);
         }
     }
 
     /// <summary>
     /// Fires an occurrence now, or schedules it to fire later. Returns false if there is no capacity for it yet.
     /// </summary>
-    private bool TryTake(int slot, in ScheduleStep step, in PlannedOccurrence occurrence)
+    private bool TryTake(int slot, in ScheduleStep step, int index)
     {
         ref var row = ref schedules[slot];
+        ref readonly var occurrence = ref step.Occurrences[index];
         var isMissed = occurrence.Kind != OccurrenceKind.OnTime;
         var comesNow = (occurrence.DueMs <= entry.ClockMs || isMissed) && row.First.Seq == 0;
         if (row.IsExhausted || !row.CanArm)
@@ -148,7 +164,16 @@ internal sealed class OccurrencePlanHandler(
         // time as its submit time.
         var submittedMs = comesNow ? entry.ClockMs : Math.Clamp(occurrence.DueMs, 0, entry.ClockMs);
         var seq = firing.WriteRun(in row, step.Job, in occurrence, submittedMs);
-        row.KnownMs = occurrence.FireTimeMs;
+        if (row.MovesOccurrences)
+        {
+            schedules.Calendars[row.Seq] =
+                schedules.Calendars[row.Seq] with { Merged = MergedOf(in row, in step, index) };
+        }
+        else
+        {
+            row.KnownMs = occurrence.FireTimeMs;
+        }
+
         if (comesNow)
         {
             // Even a missed occurrence can have a future due time, because of jitter or the configured interval between

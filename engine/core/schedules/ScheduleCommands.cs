@@ -208,6 +208,15 @@ public readonly record struct SchedulePolicy
     /// definition. Requires a concurrency limit of 1 and <see cref="ScheduleOverlap.Skip"/>.
     /// </summary>
     public bool HasFixedDelay { get; init; }
+
+    /// <summary>The name of the schedule's calendar in its namespace; null for none.</summary>
+    public string? Calendar { get; init; }
+
+    /// <summary>
+    /// Whether the calendar moves occurrences instead of skipping them. An occurrence's fire time is then its unmoved
+    /// time, which may be days before or after its due time.
+    /// </summary>
+    public bool MovesOccurrences { get; init; }
 }
 
 /// <summary>What happens to an occurrence when the schedule is at its concurrency limit.</summary>
@@ -248,6 +257,9 @@ public enum ScheduleOutcome : byte
     SkippedMisfire = 4,
     SkippedPaused = 5,
     DroppedBuffer = 6,
+
+    /// <summary>The calendar moved the occurrence to the time of another, which stands for both.</summary>
+    Merged = 7,
 }
 
 /// <summary>The next occurrences of one schedule.</summary>
@@ -274,6 +286,9 @@ public readonly record struct ScheduleStep(
     /// dates within the past year are included.
     /// </summary>
     public int[]? SkippedDays { get; init; }
+
+    /// <summary>Null if the schedule has no calendar.</summary>
+    public CalendarPlan? Calendar { get; init; }
 
     /// <summary>
     /// The job to run, with the schedule's name as its ID. The leader reads it from the store, so that applying the

@@ -49,13 +49,15 @@ internal sealed class ScheduleFiring(
     /// <summary>
     /// Fires the armed occurrences up to the given due time or fire time. If one is overdue by more than the misfire
     /// threshold, disarms them all for replanning, because only the leader can compute which occurrences were missed.
+    /// The same applies if the schedule's calendar has changed.
     /// </summary>
     public void FireArmed(int slot, long dueMs, long fireTimeMs)
     {
         var before = schedules[slot].First.Seq;
         while (schedules[slot].First is { Seq: > 0 } next && (next.DueMs <= dueMs || next.FireTimeMs <= fireTimeMs))
         {
-            if (entry.ClockMs - next.DueMs > schedules[slot].MisfireThresholdMs)
+            if (entry.ClockMs - next.DueMs > schedules[slot].MisfireThresholdMs
+                || schedules.Calendars.IsOutdated(in schedules[slot]))
             {
                 schedules.Disarm(slot);
                 return;
@@ -82,6 +84,11 @@ internal sealed class ScheduleFiring(
     {
         ref var row = ref schedules[slot];
         schedules.History.NoteFired(ref row, in armed);
+        if (row.MovesOccurrences)
+        {
+            NoteMoved(ref row, armed.FireTimeMs);
+        }
+
         var occurrence = RunOf(in row, in armed, isLate: kind != OccurrenceKind.OnTime, basis);
         if (runs.IsFull)
         {
@@ -200,6 +207,17 @@ internal sealed class ScheduleFiring(
         else
         {
             moves.CancelNow(slot);
+        }
+    }
+
+    // The occurrences that land on the same time count as processed together, so that no replan can separate them.
+    private void NoteMoved(ref ScheduleRow row, long fireTimeMs)
+    {
+        row.KnownMs = fireTimeMs;
+        if (schedules.Calendars[row.Seq].Merged is { Count: > 0 } merged)
+        {
+            row.KnownMs = Math.Max(fireTimeMs, merged.LastMs);
+            schedules.History.AddMerged(ref row, in merged);
         }
     }
 

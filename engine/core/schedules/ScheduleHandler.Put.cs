@@ -53,6 +53,8 @@ internal sealed partial class ScheduleHandler
             : spec.Revision != 0 && spec.Revision != (isKnown ? revision : -1) ? ResultCode.RevisionConflict
             : !isKnown && schedules.Count + created >= Limits.SchedulesMax ? ResultCode.TooManySchedules
             : !isKnown && !space.HasCapacityForSchedules(created + 1) ? ResultCode.ScheduleQuota
+            : spec.Rules.Calendar is { } calendar && schedules.Calendars.Find(space.Name, calendar) is null
+                ? ResultCode.CalendarNotFound
             : hasCapacity ? ResultCode.Done
             : ResultCode.TooManyPolicies,
             revision);
@@ -150,7 +152,7 @@ internal sealed partial class ScheduleHandler
         if (row.Revision != 0)
         {
             schedules.Disarm(slot);
-            row.KnownMs = row.IsPaused || row.IsBackfill ? row.KnownMs : schedules.History.CameToMs(in row);
+            row.KnownMs = KnownAfterPut(in row, spec.Rules);
             runs.ReleasePolicy(row.Terms.Policy);
             queues.CountSchedule(row.Terms.Queue, -1);
         }
@@ -166,7 +168,8 @@ internal sealed partial class ScheduleHandler
             history.UnpinRecord(row.Revision);
         }
 
-        var job = spec.Job.Spec;
+        var (job, hasMoved) = (spec.Job.Spec, row.MovesOccurrences);
+        LinkCalendar(in row, spec.Rules, queues.Namespace(queue.Namespace).Name);
         row.Revision = revision;
         row.ContentHash = spec.Job.ContentHash;
         row.Namespace = queue.Namespace;
@@ -175,7 +178,11 @@ internal sealed partial class ScheduleHandler
         row.SetRules(spec.Rules);
         row.Failures = 0;
         row.IsExhausted = row.HasStartedAll = false;
-        schedules.ForgetCame(ref row);
+        if (!hasMoved)
+        {
+            schedules.ForgetCame(ref row);
+        }
+
         if (row.Waiting > 0)
         {
             firing.ChangeWaiting(slot, spec.Job with { Id = spec.Name });
@@ -185,5 +192,27 @@ internal sealed partial class ScheduleHandler
         }
 
         schedules.Unplanned.Update(ref row);
+    }
+
+    // A new definition applies from now on. But moved occurrences may have fired ahead of their time, or may still be
+    // pending although their time has passed.
+    private long KnownAfterPut(in ScheduleRow row, in SchedulePolicy rules) =>
+        row.IsPaused || row.IsBackfill || (row.MovesOccurrences && rules.MovesOccurrences) ? row.KnownMs
+        : row.MovesOccurrences ? Math.Max(row.KnownMs, entry.ClockMs)
+        : schedules.History.CameToMs(in row);
+
+    // Call this before the row gets the new definition.
+    private void LinkCalendar(in ScheduleRow row, in SchedulePolicy rules, string space)
+    {
+        // The occurrences of a pause are handled on resume, even if the definition has changed in between.
+        var movedAfterMs = !rules.MovesOccurrences || row.IsBackfill ? null
+            : row is not { IsPaused: true, Revision: not 0 } ? entry.ClockMs
+            : row.HasCalendar ? schedules.Calendars[row.Seq].MovedAfterMs
+            : null;
+        schedules.Calendars.Unlink(in row);
+        if (rules.Calendar is { } calendar)
+        {
+            schedules.Calendars.Link(row.Seq, space, calendar, movedAfterMs);
+        }
     }
 }

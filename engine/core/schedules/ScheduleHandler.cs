@@ -184,7 +184,7 @@ internal sealed partial class ScheduleHandler(
             return true;
         }
 
-        firing.FireArmed(slot, entry.ClockMs, entry.ClockMs);
+        firing.FireArmed(slot, entry.ClockMs, schedules[slot].MovesOccurrences ? long.MinValue : entry.ClockMs);
         schedules.Unplanned.Update(ref schedules[slot]);
         return schedules[slot] is { Armed: > 0 } or { IsExhausted: true } or { HasFixedDelay: true };
     }

@@ -53,7 +53,16 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
 
         history.CameToMs = armed.FireTimeMs;
         BeginDay(ref row, armed.Day);
-        ExpectSuccessSince(ref row, armed.FireTimeMs);
+        ExpectSuccessSince(ref row, row.MovesOccurrences ? armed.DueMs : armed.FireTimeMs);
+    }
+
+    /// <summary>Records the occurrences that were moved to the time of the occurrence that has just fired.</summary>
+    public void AddMerged(ref ScheduleRow row, in SkippedOccurrences merged)
+    {
+        ref var history = ref Change(ref row);
+        history.CameFromMs = Math.Min(history.CameFromMs, merged.FirstMs);
+        history.CameToMs = Math.Max(history.CameToMs, merged.LastMs);
+        AddSkipped(ref row, ScheduleOutcome.Merged, in merged);
     }
 
     /// <summary>Records an occurrence that has started a run.</summary>
@@ -207,7 +216,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
             if (last.Outcome == outcome)
             {
                 last = last.With(in skipped);
-                _histories[history].Totals[(int)outcome] += skipped.Count;
+                _histories[history].Totals[(int)outcome - 1] += skipped.Count;
                 return;
             }
         }
@@ -254,7 +263,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     {
         ref var history = ref Change(ref row);
         history.Lines[PlaceOf(history.Written++)] = line;
-        history.Totals[(int)outcome] += count;
+        history.Totals[(int)outcome - 1] += count;
     }
 
     private static int PlaceOf(long line) => (int)(line % OccurrenceHistory.LinesMax);

@@ -19,7 +19,8 @@ internal struct ScheduleRow : IRow
 
     /// <summary>
     /// Occurrences have been planned up to this time. Each of them is already processed, waiting to start, or scheduled
-    /// in the timing wheel.
+    /// in the timing wheel. With <see cref="MovesOccurrences"/>, it excludes the armed occurrence: it is the last
+    /// occurrence that was processed, so that a replan neither repeats nor loses one.
     /// </summary>
     public long KnownMs;
 
@@ -75,6 +76,8 @@ internal struct ScheduleRow : IRow
     public bool CatchesUp;
     public bool IsBackfill;
     public bool HasFixedDelay;
+    public bool HasCalendar;
+    public bool MovesOccurrences;
 
     /// <summary>
     /// True if the schedule is paused only because a delete that spans several log entries is in progress.
@@ -100,7 +103,12 @@ internal struct ScheduleRow : IRow
         : Running < ConcurrentMax;
 
     /// <summary>Whether the schedule can take another occurrence.</summary>
-    public readonly bool CanArm => HasFixedDelay ? Armed + Running + Waiting == 0 : Second.Seq == 0;
+    public readonly bool CanArm =>
+        HasFixedDelay ? Armed + Running + Waiting == 0 : (MovesOccurrences ? First : Second).Seq == 0;
+
+    /// <summary>The time after which the armed occurrences would be planned again.</summary>
+    public readonly long ArmedAfterMs(long clockMs) =>
+        First.Seq == 0 || MovesOccurrences ? KnownMs : Math.Min(First.FireTimeMs - 1, clockMs);
 
     public readonly bool NeedsOccurrences => !IsPaused && !IsExhausted && CanArm && (!IsBackfill || Waiting == 0);
 
@@ -116,6 +124,8 @@ internal struct ScheduleRow : IRow
         PauseAfterFailures = (short)rules.PauseAfterFailures;
         CatchesUp = rules.CatchesUp;
         HasFixedDelay = rules.HasFixedDelay;
+        HasCalendar = rules.Calendar is not null;
+        MovesOccurrences = rules.MovesOccurrences;
     }
 
     /// <summary>Omits <see cref="OldestRun"/> and <see cref="Running"/>, which are recomputed on restore.</summary>
@@ -147,6 +157,8 @@ internal struct ScheduleRow : IRow
         fields.Pass(ref CatchesUp);
         fields.Pass(ref IsBackfill);
         fields.Pass(ref HasFixedDelay);
+        fields.Pass(ref HasCalendar);
+        fields.Pass(ref MovesOccurrences);
         fields.Pass(ref IsHalfDeleted);
         fields.Pass(ref IsExhausted);
         fields.Pass(ref HasStartedAll);
@@ -218,7 +230,7 @@ internal struct OccurrenceHistory : IRow
     public OccurrenceRows Lines;
     public ScheduleDays Days;
 
-    /// <summary>Totals since the schedule was created, by <see cref="ScheduleOutcome"/>.</summary>
+    /// <summary>Totals since the schedule was created, by <see cref="ScheduleOutcome"/> minus 1.</summary>
     public OutcomeTotals Totals;
 
     /// <summary>
@@ -280,7 +292,7 @@ internal struct OccurrenceHistory : IRow
         private OccurrenceRow _first;
     }
 
-    [InlineArray((int)ScheduleOutcome.DroppedBuffer + 1)]
+    [InlineArray((int)ScheduleOutcome.Merged)]
     internal struct OutcomeTotals
     {
         private long _first;

@@ -39,6 +39,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     public WaitingOccurrences Waiting { get; }
     public UnplannedSchedules Unplanned { get; }
     public FiredRanges FiredRanges { get; }
+    public CalendarTable Calendars { get; } = new();
 
     /// <summary>The log of changes that can be undone. Changes to backfills are not logged.</summary>
     public ChangeLog Changes { get; }
@@ -101,6 +102,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         row.IsExhausted = true;
         Unplanned.Update(ref row);
         FiredRanges.Remove(row.Seq, long.MaxValue);
+        Calendars.Unlink(in row);
         if (row.IsBackfill)
         {
             _history.UnpinRecord(row.Revision);
@@ -168,7 +170,10 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
 
         // Replan from the current time, because a new definition may fire before the armed occurrence.
-        row.KnownMs = Math.Min(row.First.FireTimeMs - 1, _entry.ClockMs);
+        row.KnownMs = row.ArmedAfterMs(_entry.ClockMs);
+
+        // The schedule's last occurrence may be among the armed ones.
+        row.IsExhausted = false;
         Forget(in row.First);
         if (row.Second.Seq != 0)
         {
@@ -207,11 +212,16 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
 
         FiredRanges.Remove(row.Seq, _entry.ClockMs);
-        var cameToMs = row.First.Seq != 0 ? row.First.FireTimeMs - 1 : row.KnownMs;
+        var cameToMs = row.ArmedAfterMs(long.MaxValue);
         Disarm(slot);
         row.KnownMs = Math.Min(row.KnownMs, _entry.ClockMs);
         row.PausedUntilMs = Math.Min(row.PausedUntilMs, _entry.ClockMs);
         row.IsExhausted = row.HasStartedAll;
+        if (row.MovesOccurrences && Calendars[row.Seq].MovedAfterMs > _entry.ClockMs)
+        {
+            Calendars[row.Seq] = Calendars[row.Seq] with { MovedAfterMs = _entry.ClockMs };
+        }
+
         History.Rewind(in row, era, cameToMs, FiredRanges);
         Waiting.RemoveFuture(ref row, FiredRanges);
         Unplanned.Update(ref row);
@@ -233,6 +243,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         History.SerializeFields(ref fields);
         Waiting.SerializeFields(ref fields);
         FiredRanges.SerializeFields(ref fields);
+        Calendars.SerializeFields(ref fields);
         fields.PassMany(
             _notes,
             new(0, ""),

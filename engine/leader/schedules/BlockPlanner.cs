@@ -40,6 +40,11 @@ internal sealed partial class BlockPlanner(
             var needed = block.Needed[i];
             if (Plan(calendar, in template, in needed, block, nowMs) is { } step)
             {
+                if (step.Calendar is null && needed.Calendar is { } used)
+                {
+                    step = step with { Calendar = new CalendarPlan(used.Revision) };
+                }
+
                 var job = new NewJob { Id = records[i].Id, Spec = records[i].Spec };
                 steps[count++] = step.Occurrences.Length > 0 ? step with { Job = job } : step;
             }
@@ -58,11 +63,13 @@ internal sealed partial class BlockPlanner(
     {
         try
         {
-            var schedule = calendar.Read(template.Definition, isQuick: !block.IsCostly);
+            var schedule = calendar.Read(template.Definition, isQuick: !block.IsCostly, needed.Calendar);
             schedule = needed.Passed.Count == 0 || template.Rules.HasFixedDelay
                 ? schedule
                 : new RewoundSchedule(schedule, needed.Passed, block.EpochUnixMs);
-            return new OccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs).Plan(in needed);
+            return template.Rules.MovesOccurrences
+                ? new MovedOccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs, needed).Plan()
+                : new OccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs).Plan(in needed);
         }
         catch (Exception) when (calendar.IsOutOfSteps && !block.IsCostly)
         {

@@ -23,5 +23,6 @@ public interface ICalendar
     /// this method or the schedule's methods throw.
     /// </summary>
     /// <param name="isQuick">Abort if the schedule is unusually expensive to compute.</param>
-    ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false);
+    /// <param name="holidays">The named calendar that the definition refers to; null for none.</param>
+    ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null);
 }

@@ -27,6 +27,9 @@ public interface ISchedule
     /// </summary>
     long FixedDelayMs => 0;
 
+    /// <summary>The time to which the schedule's calendar moves an occurrence; its own time if it stays.</summary>
+    long MovedTo(long fireTimeMs) => fireTimeMs;
+
     /// <summary>Counts the occurrences in an inclusive range. Null if that would require enumerating them.</summary>
     long? CountWithin(long firstMs, long lastMs) => null;
 }

@@ -42,6 +42,8 @@ internal sealed class RewoundSchedule(ISchedule schedule, IReadOnlyList<FiredRan
         return isFound;
     }
 
+    public long MovedTo(long fireTimeMs) => schedule.MovedTo(fireTimeMs);
+
     public int DayOf(long ms) => schedule.DayOf(ms);
 
     public long EndOfDay(int day) => schedule.EndOfDay(day);

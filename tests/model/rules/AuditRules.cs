@@ -43,7 +43,8 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
         Remember(command);
         var ids = ChangedIds(command, result);
         var isNoted = command is RecordAuditEvent or CreateToken or RevokeTokens or PutSetting or DeleteQueue
-            or DeleteNamespace or SilenceAlert or AcceptBatch or CloseBatch { Cancel: not null };
+            or DeleteNamespace or SilenceAlert or AcceptBatch or CloseBatch { Cancel: not null } or PutCalendar
+            or DeleteCalendar;
         if (command is CreateToken { OpenedBy: not null } login && IsRepeated(caller, login.Name))
         {
             return;

@@ -87,7 +87,7 @@ internal sealed class RewindRules(ModelState state)
         }
 
         schedule.Passed.RemoveAll(range => range.ToMs <= state.ClockMs);
-        var cameToMs = schedule.Armed.Count > 0 ? schedule.Armed[0].FireTimeMs - 1 : schedule.KnownMs;
+        var cameToMs = schedule is { Armed: [var next, ..], Moves: false } ? next.FireTimeMs - 1 : schedule.KnownMs;
         var came = schedule.Came;
         schedule.Pass(Math.Max(came.FromMs, state.ClockMs + 1), came.Era == era ? cameToMs : came.ToMs);
         schedule.Pass(Math.Max(came.BeforeFromMs, state.ClockMs + 1), came.BeforeToMs);
@@ -102,6 +102,7 @@ internal sealed class RewindRules(ModelState state)
         schedule.DefinedAfterMs = Math.Min(schedule.DefinedAfterMs, state.ClockMs);
         schedule.PausedUntilMs = Math.Min(schedule.PausedUntilMs, state.ClockMs);
         schedule.MissedDueMs = Math.Min(schedule.MissedDueMs, state.ClockMs);
+        schedule.MovedAfterMs = schedule.MovedAfterMs > state.ClockMs ? state.ClockMs : schedule.MovedAfterMs;
         schedule.FinishedMs = Math.Min(schedule.FinishedMs, state.ClockMs);
         schedule.IsExhausted = schedule.HasStartedAll;
         schedule.AwaitedMs = schedule.AwaitedMs > state.ClockMs ? null : schedule.AwaitedMs;

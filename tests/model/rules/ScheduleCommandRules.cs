@@ -3,10 +3,9 @@ using Sched.Engine;
 
 namespace Sched.Tests.Model;
 
-/// <summary>Rules for changing schedules and planning their runs.</summary>
-internal sealed class ScheduleCommandRules(ModelState state)
+/// <summary>Rules for changing schedules.</summary>
+internal sealed partial class ScheduleCommandRules(ModelState state)
 {
-    private const long LastOccurrenceMs = (1L << 40) - 2;
     private const int UnitsPerEntryMadeMax = 24;
 
     private readonly ScheduleTransitions _moves = new(state);
@@ -147,6 +146,11 @@ internal sealed class ScheduleCommandRules(ModelState state)
             return ResultCode.ScheduleQuota;
         }
 
+        if (spec.Rules.Calendar is { } calendar && !space.Calendars.ContainsKey(calendar))
+        {
+            return ResultCode.CalendarNotFound;
+        }
+
         var isDeferred = known is { Waiting.Count: > 0 } && _storedBytes >= Limits.SubmitBytesMax;
         return isDeferred ? ResultCode.Partial : ResultCode.Done;
     }
@@ -169,7 +173,8 @@ internal sealed class ScheduleCommandRules(ModelState state)
             return ResultCode.NotSettled;
         }
 
-        var revision = ++state.LastSeq;
+        var (revision, hasMoved) = (++state.LastSeq, known is { Moves: true });
+        var movedAfterMs = known is { IsPaused: true } ? known.MovedAfterMs : state.ClockMs;
         if (known is null)
         {
             known = new ModelSchedule(space.Name, Text(spec.Name), revision)
@@ -184,7 +189,9 @@ internal sealed class ScheduleCommandRules(ModelState state)
         else
         {
             ScheduleTransitions.Disarm(known, state.ClockMs);
-            known.KnownMs = known.IsPaused || known.IsBackfill ? known.KnownMs : known.CameToMs(state);
+            known.KnownMs = known.IsPaused || known.IsBackfill || (hasMoved && spec.Rules.MovesOccurrences)
+                ? known.KnownMs
+                : hasMoved ? Math.Max(known.KnownMs, state.ClockMs) : known.CameToMs(state);
         }
 
         // A schedule cannot become a backfill later, or stop being one.
@@ -199,9 +206,14 @@ internal sealed class ScheduleCommandRules(ModelState state)
         known.RunsLeft = spec.Rules.RunsMax;
         known.Failures = 0;
         known.IsExhausted = known.HasStartedAll = false;
-        known.Came = default;
-        known.Passed.Clear();
-        known.ForgetWaitingThatComeAgain(state.ClockMs);
+        known.MovedAfterMs = known is { Moves: true, IsBackfill: false } ? movedAfterMs : null;
+        if (!hasMoved)
+        {
+            known.Came = default;
+            known.Passed.Clear();
+            known.ForgetWaitingThatComeAgain(state.ClockMs);
+        }
+
         known.DefinedAfterMs = known.KnownMs;
         records.Revised(known);
         for (var i = 0; i < known.Waiting.Count; i++)
@@ -362,23 +374,8 @@ internal sealed class ScheduleCommandRules(ModelState state)
             return true;
         }
 
-        _moves.FireArmed(schedule, state.ClockMs, state.ClockMs);
+        _moves.FireArmed(schedule, state.ClockMs, schedule.Moves ? long.MinValue : state.ClockMs);
         return schedule.Armed.Count > 0 || schedule.IsExhausted || schedule.HasFixedDelay;
-    }
-
-    private void Check(PlanOccurrences next, Result result, RecordRules records)
-    {
-        Expect.Code(result, ResultCode.Done);
-        for (var i = 0; i < next.Steps.Length; i++)
-        {
-            var step = next.Steps[i];
-            var schedule = state.Schedules.Values.FirstOrDefault(known => known.Seq == step.Schedule);
-            var outcome = schedule is null ? ResultCode.ScheduleNotFound : Plan(schedule, in step, next.Zones, records);
-            if (result.Items[i].Code != outcome)
-            {
-                throw new ModelMismatchException($"{step} for {schedule}: {result.Items[i]} instead of {outcome}.");
-            }
-        }
     }
 
     private void Check(InstallTimeZoneData install, Result result)
@@ -425,127 +422,6 @@ internal sealed class ScheduleCommandRules(ModelState state)
         {
             state.Zones.Add((version, data));
         }
-    }
-
-    private ResultCode Plan(ModelSchedule schedule, in ScheduleStep step, int zones, RecordRules records)
-    {
-        if (step.Occurrences.Any(static planned => Math.Max(planned.FireTimeMs, planned.DueMs) > LastOccurrenceMs))
-        {
-            return ResultCode.OutOfBounds;
-        }
-
-        var goesOn = step.ReplacesMs is { } replacedMs
-            ? schedule.Armed.Count > 0 && schedule.Armed[0].FireTimeMs == replacedMs && step.AfterMs < replacedMs
-            : step.AfterMs == schedule.KnownMs && schedule.NeedsOccurrences;
-        if (step.Revision != schedule.Revision || zones != state.Zones.Count || !goesOn || !IsInOrder(in step))
-        {
-            return ResultCode.RevisionConflict;
-        }
-
-        if (step.Skipped is not null && schedule.Armed.Count > 0)
-        {
-            return ResultCode.NotSettled;
-        }
-
-        if (step.ReplacesMs is not null)
-        {
-            schedule.Armed.Clear();
-            schedule.KnownMs = step.AfterMs;
-            schedule.IsExhausted = false;
-        }
-
-        if (step.Skipped is { } skipped)
-        {
-            Skip(schedule, in skipped, step.SkippedDays ?? []);
-        }
-
-        foreach (var (taken, planned) in step.Occurrences.Index())
-        {
-            var isMissed = planned.Kind != OccurrenceKind.OnTime;
-            var comesNow = (planned.DueMs <= state.ClockMs || isMissed) && schedule.Armed.Count == 0;
-            if (schedule.IsExhausted || !schedule.CanArm
-                || (taken >= 2 && _storedBytes >= Limits.SubmitBytesMax))
-            {
-                return ResultCode.Done;
-            }
-
-            var submittedMs = comesNow ? state.ClockMs : Math.Clamp(planned.DueMs, 0, state.ClockMs);
-            var run = Prepare(schedule, in planned, submittedMs);
-            records.Submitted(run);
-            schedule.KnownMs = planned.FireTimeMs;
-            if (comesNow)
-            {
-                run.DelayEra = planned.DueMs > state.ClockMs ? 0 : -1;
-                var isLate = planned.Kind != OccurrenceKind.OnTime;
-                var dueMs = Math.Max(state.ClockMs, planned.DueMs);
-                schedule.MissedDueMs = planned.Kind == OccurrenceKind.CatchUp ? dueMs : schedule.MissedDueMs;
-                _moves.Occur(schedule, new ModelOccurrence(planned.FireTimeMs, dueMs, run, isLate), planned.Kind);
-            }
-            else
-            {
-                schedule.Armed.Add(
-                    new ModelOccurrence(planned.FireTimeMs, Math.Max(0, planned.DueMs), run, IsLate: false));
-            }
-        }
-
-        schedule.IsExhausted |= step.IsLast;
-        return ResultCode.Done;
-    }
-
-    private static void Skip(ModelSchedule schedule, in SkippedOccurrences skipped, int[] days)
-    {
-        var outcome = skipped.LastMs <= schedule.PausedUntilMs
-            ? ScheduleOutcome.SkippedPaused
-            : ScheduleOutcome.SkippedMisfire;
-        schedule.WriteDown(outcome, skipped.FirstMs, skipped.LastMs, skipped.Count, skipped.IsAtLeast, run: 0);
-        schedule.KnownMs = skipped.LastMs;
-        if (outcome == ScheduleOutcome.SkippedMisfire)
-        {
-            schedule.Await(skipped.FirstMs);
-        }
-
-        foreach (var day in days)
-        {
-            schedule.Days.Begin(day);
-            schedule.Days.Add(day, ModelDays.OutcomeOf(outcome), runs: 0, runMs: 0);
-        }
-    }
-
-    private bool IsInOrder(in ScheduleStep step)
-    {
-        var times = step.Occurrences.Select(static occurrence => occurrence.FireTimeMs).ToList();
-        if (step.Skipped is { } skipped)
-        {
-            times.Insert(0, skipped.LastMs);
-            if (skipped.FirstMs <= step.AfterMs || skipped.FirstMs > skipped.LastMs || skipped.LastMs > state.ClockMs)
-            {
-                return false;
-            }
-        }
-
-        times.Insert(0, step.AfterMs);
-        return times.Zip(times.Skip(1)).All(static pair => pair.First < pair.Second);
-    }
-
-    private ModelRun Prepare(ModelSchedule schedule, in PlannedOccurrence occurrence, long submittedMs)
-    {
-        var seq = ++state.LastSeq;
-        _storedBytes += 256 + schedule.Spec.Job.Spec.Bytes;
-        return new ModelRun
-        {
-            Seq = seq,
-            Queue = schedule.Queue,
-            FirstQueue = schedule.Queue,
-            Id = ModelIds.FromSeq(seq),
-            HasClientId = false,
-            Spec = schedule.Spec.Job,
-            DueMs = occurrence.DueMs,
-            SubmittedMs = submittedMs,
-            FirstDueMs = Math.Max(occurrence.DueMs, submittedMs),
-            Schedule = schedule,
-            FireTimeMs = occurrence.FireTimeMs,
-            Day = occurrence.Day,
-        };
     }
 
     private static void ExpectAnswer(ItemResult result, ResultCode expected, ModelSchedule? schedule, string about)

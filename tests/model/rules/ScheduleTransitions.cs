@@ -44,11 +44,16 @@ internal sealed class ScheduleTransitions(ModelState state)
 
     public void Occur(ModelSchedule schedule, ModelOccurrence occurrence, OccurrenceKind kind)
     {
-        schedule.Await(occurrence.FireTimeMs);
+        schedule.Await(schedule.Moves ? occurrence.DueMs : occurrence.FireTimeMs);
         schedule.Days.Begin(occurrence.Day);
         schedule.Came = schedule.Came.Era == state.Era
             ? schedule.Came with { ToMs = occurrence.FireTimeMs }
             : (state.Era, occurrence.FireTimeMs, occurrence.FireTimeMs, schedule.Came.FromMs, schedule.Came.ToMs);
+        if (schedule.Moves)
+        {
+            Merge(schedule, occurrence);
+        }
+
         var overlap = schedule.Spec.Rules.Overlap;
         var isTooEarly = occurrence.DueMs > state.ClockMs;
         if (!isTooEarly && schedule.HasCapacity && schedule.Waiting.TrueForAll(other => other.DueMs > occurrence.DueMs))
@@ -133,7 +138,8 @@ internal sealed class ScheduleTransitions(ModelState state)
     /// <summary>Drops the planned runs.</summary>
     public static void Disarm(ModelSchedule schedule, long nowMs)
     {
-        schedule.KnownMs = schedule.Armed.Count > 0
+        schedule.IsExhausted &= schedule.Armed.Count == 0;
+        schedule.KnownMs = schedule.Armed.Count > 0 && !schedule.Moves
             ? Math.Min(schedule.Armed[0].FireTimeMs - 1, nowMs)
             : schedule.KnownMs;
         schedule.Armed.Clear();
@@ -148,6 +154,22 @@ internal sealed class ScheduleTransitions(ModelState state)
         }
 
         schedule.Waiting.RemoveAll(occurrence => occurrence.DueMs <= dueMs);
+    }
+
+    private static void Merge(ModelSchedule schedule, ModelOccurrence occurrence)
+    {
+        schedule.KnownMs = occurrence.FireTimeMs;
+        if (occurrence.Merged is { Count: > 0 } merged)
+        {
+            schedule.KnownMs = Math.Max(schedule.KnownMs, merged.LastMs);
+            schedule.Came = schedule.Came with
+            {
+                FromMs = Math.Min(schedule.Came.FromMs, merged.FirstMs),
+                ToMs = schedule.KnownMs,
+            };
+            schedule.WriteDown(
+                ScheduleOutcome.Merged, merged.FirstMs, merged.LastMs, merged.Count, merged.IsAtLeast, run: 0);
+        }
     }
 
     private static void Wait(ModelSchedule schedule, ModelOccurrence occurrence)

@@ -12,6 +12,9 @@ internal sealed class ModelNamespace(string name)
     public bool CreateQueues { get; set; }
     public bool IsDeleted { get; set; }
     public Dictionary<string, ModelQueue> Queues { get; } = [];
+
+    /// <summary>The revision and the data of each calendar.</summary>
+    public Dictionary<string, (long Revision, string Data)> Calendars { get; } = [];
     public Dictionary<string, ModelRun> RunsById { get; } = [];
     public ModelWork Work { get; } = new();
     public ModelVersions Versions { get; } = new();

@@ -142,7 +142,17 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
 
     public bool HasFixedDelay => Spec.Rules.HasFixedDelay;
 
-    public bool CanArm => HasFixedDelay ? Armed.Count + Running.Count + Waiting.Count == 0 : Armed.Count < 2;
+    /// <summary>
+    /// Whether the calendar moves occurrences. <see cref="KnownMs"/> then is the last occurrence that has fired or was
+    /// skipped.
+    /// </summary>
+    public bool Moves => Spec.Rules.MovesOccurrences;
+
+    /// <summary>Occurrences that are moved to this time or earlier precede the definition.</summary>
+    public long? MovedAfterMs { get; set; }
+
+    public bool CanArm =>
+        HasFixedDelay ? Armed.Count + Running.Count + Waiting.Count == 0 : Armed.Count < (Moves ? 1 : 2);
 
     public void NoteFinish(long nowMs)
     {
@@ -239,6 +249,9 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
 internal sealed record ModelOccurrence(long FireTimeMs, long DueMs, ModelRun Run, bool IsLate)
 {
     public int Day => Run.Day;
+
+    /// <summary>The other occurrences that were moved to the same time.</summary>
+    public SkippedOccurrences Merged { get; init; }
 
     public override string ToString() => $"{FireTimeMs}@{DueMs}";
 }

@@ -55,7 +55,7 @@ public sealed class CostlyScheduleTests : IDisposable
         {
         }
 
-        public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false)
+        public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
         {
             IsOutOfSteps = isQuick && !definition.IsEmpty;
             return IsOutOfSteps ? throw new InvalidOperationException("It takes too long.") : _calendar;

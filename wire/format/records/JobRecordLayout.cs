@@ -48,7 +48,7 @@ public static class JobRecordLayout
         FixedBytesMax + record.Id.Length
         + (record.Occurrence is { } occurrence ? OccurrenceBytesMax + occurrence.Name.Length : 0)
         + (record.Template is { } template
-            ? SchedulePolicyLayout.BytesMax + LengthBytesMax + template.Definition.Length
+            ? SchedulePolicyLayout.BytesOf(template.Rules) + LengthBytesMax + template.Definition.Length
             : 0)
         + (record.Change is { } change
             ? ChangeBytesMax + Encoding.UTF8.GetMaxByteCount(change.By.Name.Length + change.Note.Length)

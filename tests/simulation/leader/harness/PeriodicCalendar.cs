@@ -17,7 +17,7 @@ internal sealed class PeriodicCalendar(long periodMs, long shiftMs = 0) : ICalen
 
     public bool IsOutOfSteps => false;
 
-    public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false) => this;
+    public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
 
     public int DayOf(long ms) => (int)(ms / DayMs);
 

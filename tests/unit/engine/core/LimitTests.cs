@@ -194,6 +194,13 @@ public sealed partial class LimitTests
 
             return cluster.Engine.Sessions.TryFind(new SessionId(1, 1), out _);
         }),
+        [nameof(Limits.CalendarsMax)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
+            cluster.Apply(new PutNamespace($"{i % 20}", false), new PutCalendar($"{i % 20}", $"{i}", default)).Code
+                == ResultCode.Done)),
+        [nameof(Limits.CalendarsPerNamespace)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
+            cluster.Apply(new PutCalendar("default", $"{i}", default)).Code == ResultCode.Done)),
+        [nameof(Limits.CalendarBytesMax)] = n => InGroup(cluster =>
+            cluster.Apply(new PutCalendar("default", "c", new byte[n])).Code == ResultCode.Done),
         [nameof(Limits.SetsMax)] = n => InGroup(cluster => StaysOlder(cluster, "first", () =>
         {
             cluster.ClockMs++;

@@ -19,7 +19,7 @@ public sealed class ScheduleTimesValidatorTests
     // Ical.Net needs a quarter of a second to find that this rule never fires.
     private static readonly string Costly = $"FREQ=YEARLY;BYYEARDAY={Numbers};BYDAY=MO;BYSETPOS=200";
 
-    private readonly ScheduleTimesValidator _check = new("default", ZoneData.Embedded, intervalMsMin: 1_000);
+    private readonly ScheduleTimesValidator _check = new("default", ZoneData.Embedded, intervalMsMin: 1_000, _ => null);
 
     [Fact]
     public void Expensive_rules_exhaust_the_step_budget_of_a_request()
@@ -63,7 +63,7 @@ public sealed class ScheduleTimesValidatorTests
     public void Schedules_fire_no_more_often_than_their_namespace_allows(
         long intervalMsMin, bool isTaken, ScheduleTimes times)
     {
-        var error = new ScheduleTimesValidator("default", ZoneData.Embedded, intervalMsMin).ErrorOf(
+        var error = new ScheduleTimesValidator("default", ZoneData.Embedded, intervalMsMin, _ => null).ErrorOf(
             "times", new ScheduleSpec { Name = "s", Times = times });
 
         Assert.Equal(isTaken, error is null);

@@ -145,6 +145,7 @@ public static class FormatGenerators
         from numbers in Int.Four()
         from catchesUp in Bool
         from hasFixedDelay in Bool
+        from calendar in Text
         select new SchedulePolicy
         {
             Overlap = overlap,
@@ -160,6 +161,8 @@ public static class FormatGenerators
             PauseAfterFailures = numbers.Item4,
             CatchesUp = catchesUp,
             HasFixedDelay = hasFixedDelay,
+            Calendar = calendar.Length > 0 ? calendar : null,
+            MovesOccurrences = catchesUp != hasFixedDelay,
         };
 
     private static readonly Gen<Command> PutSchedules =
@@ -210,6 +213,11 @@ public static class FormatGenerators
             Job = occurrences.Length > 0 ? job : default,
             ReplacesMs = isLast ? numbers.Item1 : null,
             SkippedDays = days,
+            Calendar = numbers.Item2 % 2 == 0 ? null : new CalendarPlan(numbers.Item3)
+            {
+                SkippedAs = isLast ? ScheduleOutcome.None : ScheduleOutcome.SkippedPaused,
+                Merged = skipped is { } merged ? [merged, default] : [],
+            },
         };
 
     internal static readonly Gen<JobBlock> Block =
@@ -307,6 +315,9 @@ public static class FormatGenerators
             },
         from name in Text from hash in Bytes from grants in Bytes from opener in Gen.Choose(-1, 300)
             select (Command)new CreateToken(name, hash, grants) { OpenedBy = opener < 0 ? null : opener },
+        from space in Text from name in Text from data in Bytes from day in Int
+            select (Command)new PutCalendar(space, name, data) { LastDay = day },
+        from space in Text from name in Text select (Command)new DeleteCalendar(space, name),
         from name in Text from value in Bytes select (Command)new PutSetting(name, value),
         from name in Text from number in Long select (Command)new RevokeTokens(name, number),
         from key in AlertKey from since in Long from count in Long from cause in Text from until in Long

@@ -101,6 +101,8 @@ public sealed class GoldenTests
             "1d 026369 20 0000000000000000000000000000000000000000000000000000000000000000 02 0102 09"
         },
         { nameof(RevokeTokens), "1e 026369 03" },
+        { nameof(PutCalendar), "2b 0473686f70 026465 0178 a09c01" },
+        { nameof(DeleteCalendar), "2c 0473686f70 026465" },
         { nameof(PutSetting), "24 046d61696c 0178" },
         { nameof(StepTime), "15 0504030201000000" },
         { nameof(RewindTime), "1a 0504030201000000 ac02" },

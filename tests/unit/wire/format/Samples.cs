@@ -153,6 +153,7 @@ internal static class Samples
                 MisfireThresholdMs = 1_000, WindowMs = 5_000, MissedMax = 10, MissedIntervalMs = 250,
                 LateAfterMs = 9_000,
                 JitterMs = 300, RunsMax = 7, PauseAfterFailures = 3, CatchesUp = true, HasFixedDelay = true,
+                Calendar = "de", MovesOccurrences = true,
             },
             Definition = "daily"u8.ToArray(), IsPaused = true, BackfillAfterMs = 5_000,
         },
@@ -177,6 +178,11 @@ internal static class Samples
             },
             ReplacesMs = 5_100,
             SkippedDays = [19_998, 19_999],
+            Calendar = new CalendarPlan(6)
+            {
+                SkippedAs = ScheduleOutcome.SkippedPaused,
+                Merged = [new SkippedOccurrences(4_500, 4_600, 2, IsAtLeast: true)],
+            },
         },
     ])
     {
@@ -225,6 +231,7 @@ internal static class Samples
         PutSchedules,
         ChangeSchedules, PlanOccurrences, InstallTimeZoneData, ClaimScheduleSet, CreateToken, new RevokeTokens("ci", 3),
         new PutSetting("mail", "x"u8.ToArray()),
+        new PutCalendar("shop", "de", "x"u8.ToArray()) { LastDay = 20_000 }, new DeleteCalendar("shop", "de"),
         new StepTime(0x0102030405), new RewindTime(0x0102030405, 300), new ResumeCluster(0x0102030405),
         DeleteJobs, StartBulkOperation, BulkStep, StopBulkOperation, OpenBatch, CloseBatch, AcceptBatch,
         RecordAuditEvent,

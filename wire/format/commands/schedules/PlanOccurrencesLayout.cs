@@ -6,7 +6,8 @@ namespace Sched.Wire.Format;
 /// <summary>
 /// Binary layout: <c>time zone data version varint | n x step</c>. A step is <c>flags 1 | schedule varint | revision
 /// varint | after ms varint | skipped range? | n x occurrence | job? | replaced ms varint? | (n x skipped day delta
-/// varint)?</c>. A skipped range is <c>first ms varint | span ms varint | count varint</c>. An occurrence is <c>fire
+/// varint)? | calendar part?</c> (<see cref="CalendarLayouts"/>).
+/// A skipped range is <c>first ms varint | span ms varint | count varint</c>. An occurrence is <c>fire
 /// time ms varint | due offset ms varint | kind 1 | day varint</c>. The job is present only if there are occurrences.
 /// One occurrence takes about 38 bytes plus the job body. Times before the cluster's epoch are negative and take more
 /// bytes.
@@ -18,7 +19,8 @@ internal static class PlanOccurrencesLayout
     private const int IsAtLeast = 1 << 2;
     private const int Replaces = 1 << 3;
     private const int HasDays = 1 << 4;
-    private const int FlagsInUse = IsLast | HasSkipped | IsAtLeast | Replaces | HasDays;
+    private const int HasCalendar = 1 << 5;
+    private const int FlagsInUse = IsLast | HasSkipped | IsAtLeast | Replaces | HasDays | HasCalendar;
 
     private const int StepBytesMin = 1 + 1 + 1 + 1 + 1;
     private const int OccurrenceBytesMin = 1 + 1 + 1 + 1;
@@ -49,7 +51,7 @@ internal static class PlanOccurrencesLayout
     {
         var flags = (step.IsLast ? IsLast : 0) | (step.Skipped is null ? 0 : HasSkipped)
             | (step.Skipped is { IsAtLeast: true } ? IsAtLeast : 0) | (step.ReplacesMs is null ? 0 : Replaces)
-            | (step.SkippedDays is null ? 0 : HasDays);
+            | (step.SkippedDays is null ? 0 : HasDays) | (step.Calendar is null ? 0 : HasCalendar);
         output.WriteByte((byte)flags);
         output.WriteVarint64(step.Schedule);
         output.WriteVarint64(step.Revision);
@@ -84,6 +86,11 @@ internal static class PlanOccurrencesLayout
         {
             WriteDays(output, days);
         }
+
+        if (step.Calendar is { } calendar)
+        {
+            CalendarLayouts.Write(output, calendar);
+        }
     }
 
     private static ScheduleStep ReadStep(ref ByteReader input)
@@ -103,7 +110,8 @@ internal static class PlanOccurrencesLayout
             (flags & IsLast) != 0);
         step = step.Occurrences.Length > 0 ? step with { Job = NewJobLayout.Read(ref input, queues: 1) } : step;
         step = (flags & Replaces) != 0 ? step with { ReplacesMs = input.ReadVarint64("replaced") } : step;
-        return (flags & HasDays) != 0 ? step with { SkippedDays = ReadDays(ref input) } : step;
+        step = (flags & HasDays) != 0 ? step with { SkippedDays = ReadDays(ref input) } : step;
+        return (flags & HasCalendar) != 0 ? step with { Calendar = CalendarLayouts.ReadPlan(ref input) } : step;
     }
 
     private static void WriteDays(IBufferWriter<byte> output, int[] days)

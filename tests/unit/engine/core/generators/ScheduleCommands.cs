@@ -17,6 +17,9 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         {
             Note = random.Next(2) == 0 ? $"note-{random.Next(3)}" : "",
         },
+        5 when random.Next(2) == 0 => random.Next(5) == 0
+            ? new DeleteCalendar(space, CalendarName())
+            : new PutCalendar(space, CalendarName(), new byte[random.Next(3)]),
         4 when random.Next(3) == 0 => ManualRun(space, queue),
         4 when random.Next(4) == 0 => new ClaimScheduleSet(space, "shop", $"{random.Next(4)}")
         {
@@ -36,6 +39,8 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
 
     private ReadOnlyMemory<byte> Name() => Utf8($"schedule-{random.Next(4)}");
 
+    private string CalendarName() => $"calendar-{random.Next(2)}";
+
     private PutSchedules Put(string space, string queue)
     {
         var schedules = new ScheduleSpec[random.Next(1, 4)];
@@ -48,12 +53,17 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
                 Queue = next.Queue,
                 Spec = next.Spec with { Unique = null },
             };
+            var kind = random.Next(8);
             var spec = new ScheduleSpec
             {
                 Name = Name(),
                 Revision = random.Next(5) == 0 ? random.Next(-1, (int)state.LastSeq + 1) : 0,
                 Job = job,
-                Rules = Rules(hasFixedDelay: random.Next(4) == 0),
+                Rules = Rules(hasFixedDelay: kind < 2) with
+                {
+                    Calendar = kind >= 5 ? CalendarName() : null,
+                    MovesOccurrences = kind >= 6,
+                },
                 Definition = Utf8("daily"),
                 IsPaused = random.Next(20) == 0,
                 BackfillAfterMs = random.Next(8) == 0 ? random.Next(-5_000, 5_000) : null,
@@ -89,8 +99,10 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
     {
         var isStale = random.Next(20) == 0;
         var replacesMs = schedule.Armed.Count > 0 && random.Next(5) == 0 ? schedule.Armed[0].FireTimeMs : (long?)null;
-        var lastMs = (replacesMs is { } armedMs ? Math.Min(armedMs - 1, state.ClockMs) : schedule.KnownMs)
-            - (isStale ? 1 : 0);
+        var lastMs = replacesMs is { } armedMs && !schedule.Moves
+            ? Math.Min(armedMs - 1, state.ClockMs)
+            : schedule.KnownMs;
+        lastMs -= isStale ? 1 : 0;
         SkippedOccurrences? skipped = null;
         if (random.Next(4) == 0 && state.ClockMs > lastMs + 1)
         {
@@ -105,16 +117,24 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         var step = new ScheduleStep(schedule.Seq, schedule.Revision, lastMs, skipped, [], random.Next(20) == 0);
         lastMs = skipped?.LastMs ?? lastMs;
         var occurrences = new PlannedOccurrence[random.Next(4)];
+        var merged = new SkippedOccurrences[occurrences.Length];
         for (var i = 0; i < occurrences.Length; i++)
         {
             var gapMs = random.Next(3) == 0 ? random.Next(1, 20_000) : random.Next(1, 500);
             var dueMs = lastMs + gapMs + (random.Next(3) == 0 ? random.Next(300) : 0);
+            dueMs += schedule.Moves ? random.Next(-2_000, 2_000) : 0;
             lastMs += gapMs;
             var kind = dueMs <= state.ClockMs ? (OccurrenceKind)random.Next(3) : OccurrenceKind.OnTime;
 
             // Catch-up runs may be spaced by a minimum interval.
             dueMs = kind == OccurrenceKind.CatchUp && random.Next(2) == 0 ? state.ClockMs + random.Next(500) : dueMs;
             occurrences[i] = new PlannedOccurrence(lastMs, dueMs, kind) { Day = DayOf(lastMs) };
+            if (schedule.Moves && random.Next(2) == 0)
+            {
+                var firstMs = lastMs + (random.Next(2) == 0 ? 1 : -2);
+                merged[i] = new SkippedOccurrences(firstMs, firstMs + 1, 2, IsAtLeast: false);
+                lastMs = Math.Max(lastMs, firstMs + 1);
+            }
         }
 
         return step with
@@ -122,7 +142,20 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
             Occurrences = occurrences,
             ReplacesMs = replacesMs,
             SkippedDays = days,
+            Calendar = PlanOf(schedule, merged),
             Job = schedule.Spec.Job with { Id = schedule.Spec.Name },
+        };
+    }
+
+    private CalendarPlan? PlanOf(ModelSchedule schedule, SkippedOccurrences[] merged)
+    {
+        ScheduleOutcome[] outcomes =
+            [ScheduleOutcome.None, ScheduleOutcome.SkippedMisfire, ScheduleOutcome.SkippedPaused];
+        return schedule.Spec.Rules.Calendar is not { } name ? null : new CalendarPlan(
+            state.Namespaces[schedule.Namespace].Calendars[name].Revision - (random.Next(20) / 19))
+        {
+            SkippedAs = outcomes[random.Next(outcomes.Length)],
+            Merged = merged,
         };
     }
 

@@ -48,6 +48,8 @@ internal static class ScenarioLanguage
             {
                 Zones = (int)settings.Number("zones", engine.State.Zones.Count),
             },
+            "calendar" => new PutCalendar(settings.Text("namespace") ?? Namespace, names[0], Utf8(names[1])),
+            "delete-calendar" => new DeleteCalendar(settings.Text("namespace") ?? Namespace, names[0]),
             "install-zones" => new InstallTimeZoneData(names[0], Utf8(names[0])),
             "claim-set" or "leave-set" => Claim(names, settings, isGoodbye: words[0] == "leave-set"),
             "create-token" => new CreateToken(names[0], SHA256.HashData(Utf8(names[1])), default),
@@ -219,6 +221,8 @@ internal static class ScenarioLanguage
                 LateAfterMs = settings.Number("late-after", 0),
                 PauseAfterFailures = (int)settings.Number("pause-after", 0),
                 HasFixedDelay = settings.Text("fixed-delay") == "yes",
+                Calendar = settings.Text("calendar") ?? settings.Text("moves"),
+                MovesOccurrences = settings.Text("moves") is not null,
             },
         };
         spec = spec with { Job = spec.Job with { ContentHash = ContentHash.Of(in spec, queue) } };
@@ -262,6 +266,14 @@ internal static class ScenarioLanguage
             names.Contains("last"))
         {
             Job = view.Spec.Job with { Id = view.Spec.Name },
+            Calendar = view.Spec.Rules.Calendar is not { } calendar ? null : new CalendarPlan(
+                settings.Number("calendar", engine.State.Namespaces[Namespace].Calendars[calendar].Revision))
+            {
+                SkippedAs = ScheduleOutcome.SkippedMisfire,
+                Merged = settings.Text("merged")?.Split('/').Select(Settings.Parse).ToArray() is { } merged
+                    ? [new SkippedOccurrences(merged[0], merged[1], (int)merged[2], IsAtLeast: false)]
+                    : [],
+            },
             ReplacesMs = settings.Text("replaces") is { } replaced ? Settings.Parse(replaced) : null,
         };
     }

@@ -1,0 +1,86 @@
+using System.Globalization;
+
+namespace Sched.Calendar;
+
+/// <summary>
+/// The business days: all days except the weekend and the listed dates. Days are counted from 1970-01-01.
+/// </summary>
+public sealed class BusinessCalendar
+{
+    /// <summary>The maximum number of consecutive non-business days. It bounds how far an occurrence moves.</summary>
+    public const int GapDaysMax = 366;
+
+    private readonly Exclusions _dates;
+    private readonly bool[] _isWeekend = new bool[7];
+
+    /// <exception cref="CalendarException">There are too many consecutive non-business days.</exception>
+    public BusinessCalendar(IReadOnlyCollection<DateRange> dates, IEnumerable<DayOfWeek> weekend)
+    {
+        ArgumentNullException.ThrowIfNull(dates);
+        ArgumentNullException.ThrowIfNull(weekend);
+        _dates = new Exclusions(dates);
+        foreach (var day in weekend)
+        {
+            _isWeekend[(int)day] = true;
+        }
+
+        if (!_isWeekend.Contains(false))
+        {
+            throw new CalendarException(
+                CalendarError.Invalid, "weekend", 0, "Every day is a weekend day. Leave at least one business day.");
+        }
+
+        LastDay = dates.Select(static range => range.LastDay).DefaultIfEmpty().Max();
+        foreach (var (first, _) in dates)
+        {
+            if (Next(first) - Previous(first) > GapDaysMax + 1)
+            {
+                var date = DateTime.UnixEpoch.AddDays(first).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+                throw new CalendarException(
+                    CalendarError.Invalid, "dates", 0,
+                    $"More than {GapDaysMax} consecutive days around {date} are excluded. Pause schedules instead.");
+            }
+        }
+    }
+
+    /// <summary>The last listed date; 0 if there is none.</summary>
+    public int LastDay { get; }
+
+    /// <summary>Whether a day is neither a weekend day nor a listed date.</summary>
+    public bool IsBusinessDay(int day) => !_isWeekend[EpochDays.Weekday(day)] && !_dates.TryFind(day, out _, out _);
+
+    /// <summary>The first business day at or after a day.</summary>
+    public int Next(int day)
+    {
+        while (!IsBusinessDay(day))
+        {
+            day = (_dates.TryFind(day, out _, out var last) ? last : day) + 1;
+        }
+
+        return day;
+    }
+
+    /// <summary>The last business day at or before a day.</summary>
+    public int Previous(int day)
+    {
+        while (!IsBusinessDay(day))
+        {
+            day = (_dates.TryFind(day, out var first, out _) ? first : day) - 1;
+        }
+
+        return day;
+    }
+}
+
+/// <summary>What happens to an occurrence on a day that is not a business day.</summary>
+public enum NonBusinessDayPolicy
+{
+    /// <summary>The day has no occurrences.</summary>
+    Skip = 0,
+
+    /// <summary>The occurrence runs at the same local time on the next business day.</summary>
+    Next = 1,
+
+    /// <summary>The occurrence runs at the same local time on the previous business day.</summary>
+    Previous = 2,
+}

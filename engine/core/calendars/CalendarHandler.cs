@@ -1,0 +1,99 @@
+namespace Sched.Engine;
+
+/// <summary>Handles the commands for named calendars, and replans the schedules of a changed calendar.</summary>
+internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, ScheduleTable schedules) : ITimedPart
+{
+    private const int UnitsPerSchedule = 4;
+
+    // The number of schedules that a put replans immediately. Time advances replan the others.
+    private const int SchedulesPerPut = 256;
+
+    public bool IsUnfinished => Calendars.HasOutdatedSchedules;
+
+    public long NextDueMs => long.MaxValue;
+
+    private CalendarTable Calendars => schedules.Calendars;
+
+    public Result Put(PutCalendar put)
+    {
+        var code = Admit(put);
+        if (code == ResultCode.Done)
+        {
+            Calendars.Put(put, entry.ClockMs);
+            entry.AddResult(ContentHash.Hash(put.Data.Span));
+            for (var i = 0; i < SchedulesPerPut && TryReplanNext(); i++)
+            {
+                entry.Spend(1);
+            }
+        }
+
+        return Result.Of(code);
+    }
+
+    /// <summary>Checks whether a put would be accepted now. Has no side effects, so dry runs can use it.</summary>
+    public ResultCode Admit(PutCalendar put) =>
+        !queues.TryFindNamespace(put.Namespace, out _) ? ResultCode.NamespaceNotFound
+        : !CommandBounds.Hold(put) ? ResultCode.OutOfBounds
+        : Calendars.Find(put.Namespace, put.Name) is { } known
+            ? known.Data.Span.SequenceEqual(put.Data.Span) ? ResultCode.Duplicate : ResultCode.Done
+        : Calendars.Count < Limits.CalendarsMax && OfNamespace(put.Namespace).Length < Limits.CalendarsPerNamespace
+            ? ResultCode.Done
+        : ResultCode.TooManyCalendars;
+
+    public Result Delete(DeleteCalendar delete)
+    {
+        var code = !queues.TryFindNamespace(delete.Namespace, out _) ? ResultCode.NamespaceNotFound
+            : Calendars.Find(delete.Namespace, delete.Name) is null ? ResultCode.CalendarNotFound
+            : Calendars.UsersOf(delete.Namespace, delete.Name).Count > 0 ? ResultCode.CalendarInUse
+            : ResultCode.Done;
+        if (code == ResultCode.Done)
+        {
+            Calendars.Remove(delete.Namespace, delete.Name);
+        }
+
+        return Result.Of(code);
+    }
+
+    /// <summary>Removes the calendars of a deleted namespace.</summary>
+    public void RemoveAll(string space) =>
+        Array.ForEach(OfNamespace(space), calendar => Calendars.Remove(space, calendar.Name));
+
+    public bool DoDueWork()
+    {
+        while (IsUnfinished && entry.TrySpend(UnitsPerSchedule))
+        {
+            TryReplanNext();
+        }
+
+        return !IsUnfinished;
+    }
+
+    private CalendarView[] OfNamespace(string space) => [.. Calendars.All.Where(each => each.Namespace == space)];
+
+    private bool TryReplanNext()
+    {
+        if (!Calendars.TryTakeOutdated(out var schedule))
+        {
+            return false;
+        }
+
+        var isKnown = schedules.TryGetSlot(schedule, out var slot);
+        Invariant.Holds(isKnown);
+        ref var row = ref schedules[slot];
+        if (row.IsBackfill)
+        {
+            return true;
+        }
+
+        // The change may give a completed schedule new occurrences, but not in the past.
+        if (row is { IsExhausted: true, Armed: 0, MovesOccurrences: false })
+        {
+            row.KnownMs = Math.Max(row.KnownMs, entry.ClockMs);
+        }
+
+        schedules.Disarm(slot);
+        row.IsExhausted = row.HasStartedAll;
+        schedules.Unplanned.Update(ref row);
+        return true;
+    }
+}

@@ -1,0 +1,134 @@
+using Sched.Engine;
+
+namespace Sched.Leader;
+
+/// <summary>
+/// Plans a schedule whose calendar moves occurrences. It presents the moved times to <see cref="OccurrencePlanner"/> as
+/// an ordinary schedule, so that all policies apply to them, and translates the result back to unmoved times.
+/// </summary>
+/// <param name="schedule">The unmoved occurrences.</param>
+/// <param name="rules">The schedule's policies.</param>
+/// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
+/// <param name="nowMs">The current cluster time.</param>
+/// <param name="needed">Where the last plan ended.</param>
+internal sealed class MovedOccurrencePlanner(
+    ISchedule schedule, SchedulePolicy rules, long epochUnixMs, long nowMs, PlanningRequest needed) : ISchedule
+{
+    // The times on which unprocessed occurrences land, in order, and for each the unmoved times of those occurrences.
+    // They are read on demand. All times here are cluster times.
+    private readonly List<long> _times = [];
+    private readonly List<List<long>> _groups = [];
+    private long? _unreadMs;
+
+    public long EarlyMs => schedule.EarlyMs;
+
+    public ScheduleStep? Plan()
+    {
+        _unreadMs = UnmovedAfter(needed.AfterMs);
+        var step = new ScheduleStep(needed.Schedule, needed.Revision, needed.AfterMs, null, [], IsLast: false)
+        {
+            ReplacesMs = needed.ReplacesMs,
+            Calendar = new CalendarPlan(needed.Calendar!.Revision),
+        };
+        if (needed.MovedAfterMs is { } definedMs && CountUpTo(definedMs) is > 0 and var before)
+        {
+            return step with { Skipped = RangeOf(_groups.Take(before).SelectMany(static group => group)) };
+        }
+
+        if (!TryRead(0))
+        {
+            return step with { IsLast = true };
+        }
+
+        var planner = new OccurrencePlanner(this, rules, epochUnixMs, nowMs);
+        return planner.Plan(needed with { AfterMs = _times[0] - 1 }) is { } moved ? Translate(step, moved) : null;
+    }
+
+    public bool TryNext(long afterMs, out long fireTimeMs) => TryGet(CountUpTo(afterMs - epochUnixMs), out fireTimeMs);
+
+    public bool TryPrevious(long beforeMs, out long fireTimeMs) =>
+        TryGet(CountUpTo(beforeMs - epochUnixMs - 1) - 1, out fireTimeMs);
+
+    public int DayOf(long ms) => schedule.DayOf(ms);
+
+    public long EndOfDay(int day) => schedule.EndOfDay(day);
+
+    private static SkippedOccurrences RangeOf(IEnumerable<long> times) => times.ToArray() is { Length: > 0 } all
+        ? new SkippedOccurrences(all[0], all[^1], all.Length, IsAtLeast: false)
+        : default;
+
+    private ScheduleStep Translate(ScheduleStep step, ScheduleStep moved)
+    {
+        var occurrences = new PlannedOccurrence[moved.Occurrences.Length];
+        var merged = new SkippedOccurrences[occurrences.Length];
+        foreach (var (i, occurrence) in moved.Occurrences.Index())
+        {
+            var group = _groups[_times.BinarySearch(occurrence.FireTimeMs)];
+            var nearestMs = group.MinBy(ms => Math.Abs(ms - occurrence.FireTimeMs));
+            occurrences[i] = occurrence with { FireTimeMs = nearestMs };
+            merged[i] = RangeOf(group.Where(ms => ms != nearestMs));
+        }
+
+        var isOfPause = moved.Skipped?.LastMs <= needed.PausedUntilMs;
+        return step with
+        {
+            Skipped = moved.Skipped is { } skipped
+                ? RangeOf(_groups.Take(CountUpTo(skipped.LastMs)).SelectMany(static group => group))
+                : null,
+            SkippedDays = moved.SkippedDays,
+            Occurrences = occurrences,
+            IsLast = moved.IsLast,
+            Calendar = step.Calendar! with
+            {
+                SkippedAs = isOfPause ? ScheduleOutcome.SkippedPaused : ScheduleOutcome.SkippedMisfire,
+                Merged = merged,
+            },
+        };
+    }
+
+    private bool TryGet(int index, out long unixMs)
+    {
+        var isFound = index >= 0 && TryRead(index);
+        unixMs = isFound ? _times[index] + epochUnixMs : 0;
+        return isFound;
+    }
+
+    // Counts the moved times up to and including the given time.
+    private int CountUpTo(long ms)
+    {
+        for (var hasMore = true; hasMore && (_times.Count == 0 || _times[^1] < ms);)
+        {
+            hasMore = TryRead(_times.Count);
+        }
+
+        var index = _times.BinarySearch(ms);
+        return index >= 0 ? index + 1 : ~index;
+    }
+
+    // Reads moved times up to the given index. Returns false if there are fewer.
+    private bool TryRead(int index)
+    {
+        // A backfill ends before the occurrences that were moved into the future: the schedule itself runs those.
+        while (_times.Count <= index && _unreadMs is { } firstMs && MovedOf(firstMs) is var atMs
+            && !(needed.IsBackfill && atMs > nowMs))
+        {
+            List<long> group = [];
+            for (; _unreadMs is { } ms && MovedOf(ms) <= atMs; _unreadMs = UnmovedAfter(ms))
+            {
+                group.Add(ms);
+            }
+
+            _times.Add(atMs);
+            _groups.Add(group);
+        }
+
+        return index < _times.Count;
+    }
+
+    private long MovedOf(long ms) => schedule.MovedTo(ms + epochUnixMs) - epochUnixMs;
+
+    private long? UnmovedAfter(long ms) =>
+        schedule.TryNext(ms + epochUnixMs, out var unixMs) && unixMs - epochUnixMs <= Limits.DueMsMax
+            ? unixMs - epochUnixMs
+            : null;
+}

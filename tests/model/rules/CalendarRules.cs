@@ -1,0 +1,51 @@
+using Sched.Engine;
+
+namespace Sched.Tests.Model;
+
+/// <summary>
+/// Rules for named calendars. The model has few schedules, so a calendar change replans all of them at once.
+/// </summary>
+internal sealed class CalendarRules(ModelState state)
+{
+    private long _lastRevision;
+
+    public void Check(PutCalendar put, Result result)
+    {
+        if (!state.Namespaces.TryGetValue(put.Namespace, out var space))
+        {
+            Expect.Code(result, ResultCode.NamespaceNotFound);
+            return;
+        }
+
+        var data = Convert.ToHexString(put.Data.Span);
+        var isSame = space.Calendars.TryGetValue(put.Name, out var known) && known.Data == data;
+        Expect.Code(result, isSame ? ResultCode.Duplicate : ResultCode.Done);
+        if (isSame)
+        {
+            return;
+        }
+
+        space.Calendars[put.Name] = (++_lastRevision, data);
+        foreach (var schedule in UsersOf(put.Namespace, put.Name).Where(static schedule => !schedule.IsBackfill))
+        {
+            // Days that have passed since a completed schedule's last occurrence stay excluded.
+            if (schedule is { IsExhausted: true, Armed.Count: 0, Moves: false })
+            {
+                schedule.KnownMs = Math.Max(schedule.KnownMs, state.ClockMs);
+            }
+
+            ScheduleTransitions.Disarm(schedule, state.ClockMs);
+            schedule.IsExhausted = schedule.HasStartedAll;
+        }
+    }
+
+    public void Check(DeleteCalendar delete, Result result) => Expect.Code(
+        result,
+        !state.Namespaces.TryGetValue(delete.Namespace, out var space) ? ResultCode.NamespaceNotFound
+        : UsersOf(delete.Namespace, delete.Name).Any() ? ResultCode.CalendarInUse
+        : space.Calendars.Remove(delete.Name) ? ResultCode.Done
+        : ResultCode.CalendarNotFound);
+
+    private IEnumerable<ModelSchedule> UsersOf(string space, string name) =>
+        state.Schedules.Values.Where(schedule => schedule.Namespace == space && schedule.Spec.Rules.Calendar == name);
+}

@@ -1,0 +1,254 @@
+using System.Globalization;
+using Google.Protobuf;
+using Sched.Calendar;
+using Sched.Engine;
+using Sched.Leader;
+using Sched.Server.Schedules;
+using Sched.Tests.Engine;
+using Xunit;
+
+namespace Sched.Tests.Schedules;
+
+/// <summary>Runs schedules with named calendars for months, with the real engine and the real planner.</summary>
+public sealed class NamedCalendarTests : IDisposable
+{
+    private const string Berlin = "Europe/Berlin";
+
+    // Public holidays in Berlin, and the two days on which German banks close.
+    private static readonly string[] Holidays =
+    [
+        "2027-01-01", "2027-03-08", "2027-03-26", "2027-03-29", "2027-05-01", "2027-05-06", "2027-05-17", "2027-10-03",
+        "2027-12-24/2027-12-26", "2027-12-31/2028-01-01", "2028-03-08", "2028-04-14", "2028-04-17", "2028-05-01",
+        "2028-05-25", "2028-06-05", "2028-10-03", "2028-12-24/2028-12-26", "2028-12-31",
+    ];
+
+    private readonly ModelCheckedEngine _engine = new();
+    private readonly ScheduleCalendar _calendar = new();
+    private readonly long _epochMs = ModelCheckedEngine.Genesis.EpochUnixMs;
+    private readonly List<(OccurrenceEntry Line, DateTime At)> _outcomes = [];
+    private long _nowMs;
+
+    public NamedCalendarTests()
+    {
+        _engine.Apply(0, ModelCheckedEngine.Genesis);
+        _nowMs = MsOf("2027-01-01 00:00");
+    }
+
+    private (string FireTime, string At)[] Runs =>
+    [
+        .. _outcomes.Where(static outcome => outcome.Line.Run != 0)
+            .Select(outcome => (Text(LocalOf(outcome.Line.FirstMs)), Text(outcome.At))),
+    ];
+
+    public void Dispose() => _engine.Dispose();
+
+    [Fact]
+    public void The_last_business_day_of_each_month_is_right_for_two_years()
+    {
+        PutCalendar(Holidays);
+        PutSchedule("0 17 L * *", V1.NonBusinessDayPolicy.Previous);
+
+        RunUntil("2029-01-01 00:00");
+
+        var expected = Enumerable.Range(1, 24).Select(static month =>
+        {
+            var day = new DateTime(2027, 1, 1, 17, 0, 0).AddMonths(month).AddDays(-1);
+            var last = day;
+            while (day.DayOfWeek is DayOfWeek.Saturday or DayOfWeek.Sunday || IsHoliday(day))
+            {
+                day = day.AddDays(-1);
+            }
+
+            return (Text(last), Text(day));
+        });
+        Assert.Equal(expected, Runs);
+        Assert.Contains(("2027-12-31 17:00", "2027-12-30 17:00"), Runs);
+    }
+
+    [Theory]
+    [InlineData(V1.NonBusinessDayPolicy.Skip, 0)]
+    [InlineData(V1.NonBusinessDayPolicy.Next, 4)]
+    [InlineData(V1.NonBusinessDayPolicy.Previous, 4)]
+    public void A_daily_schedule_runs_once_per_business_day_over_a_clock_change(
+        V1.NonBusinessDayPolicy policy, int merged)
+    {
+        _nowMs = MsOf("2027-03-25 00:00");
+        PutCalendar(Holidays);
+        PutSchedule("30 2 * * *", policy);
+
+        RunUntil("2027-03-31 12:00");
+
+        Assert.Equal(["2027-03-25 02:30", "2027-03-30 02:30", "2027-03-31 02:30"], Runs.Select(static run => run.At));
+        Assert.All(Runs, static run => Assert.Equal(run.At, run.FireTime));
+        Assert.Equal(merged, CountOf(ScheduleOutcome.Merged));
+    }
+
+    [Theory]
+    [InlineData(ScheduleMisfire.Latest, ScheduleOutcome.FiredLate)]
+    [InlineData(ScheduleMisfire.Skip, ScheduleOutcome.SkippedMisfire)]
+    public void An_occurrence_that_is_moved_into_the_past_is_a_misfire(ScheduleMisfire misfire, ScheduleOutcome outcome)
+    {
+        PutCalendar();
+        PutSchedule("0 9 15 1 *", V1.NonBusinessDayPolicy.Previous, misfire);
+        RunUntil("2027-01-14 12:00");
+
+        PutCalendar("2027-01-15");
+        RunUntil("2027-02-01 00:00");
+
+        Assert.Equal(outcome, Assert.Single(_outcomes).Line.Outcome);
+    }
+
+    [Fact]
+    public void A_new_schedule_does_not_run_an_occurrence_that_was_moved_to_before_its_creation()
+    {
+        _nowMs = MsOf("2027-01-30 12:00");
+        PutCalendar();
+        PutSchedule("0 17 L * *", V1.NonBusinessDayPolicy.Previous);
+        RunUntil("2027-01-30 13:00");
+
+        PutCalendar("2027-06-01");
+        RunUntil("2027-02-27 00:00");
+
+        Assert.Equal(("2027-02-28 17:00", "2027-02-26 17:00"), Assert.Single(Runs));
+        Assert.Single(_outcomes);
+    }
+
+    [Theory]
+    [InlineData(V1.NonBusinessDayPolicy.Next)]
+    [InlineData(V1.NonBusinessDayPolicy.Previous)]
+    public void Each_occurrence_has_one_outcome_however_often_the_calendar_changes(V1.NonBusinessDayPolicy policy)
+    {
+        var random = new Random(7);
+        PutCalendar();
+        PutSchedule("0 9 * * *", policy);
+        for (var change = 0; change < 300; change++)
+        {
+            var now = LocalOf(_nowMs).AddHours(random.Next(1, 30));
+            RunUntil(Text(now));
+            PutCalendar([.. Enumerable.Range(-5, 11).Where(_ => random.Next(3) == 0)
+                .Select(days => Text(now.AddDays(days))[..10])]);
+        }
+
+        var days = _outcomes.SelectMany(outcome => Enumerable.Range(0, outcome.Line.Count)
+            .Select(day => LocalOf(outcome.Line.FirstMs).Date.AddDays(day))).Order().ToArray();
+        Assert.Equal(days.Select(static (_, day) => new DateTime(2027, 1, 1).AddDays(day)), days);
+        Assert.InRange((days[^1] - LocalOf(_nowMs)).TotalDays, -14, 14);
+        Assert.True(CountOf(ScheduleOutcome.Merged) > 0 && CountOf(ScheduleOutcome.FiredLate) > 0);
+    }
+
+    [Fact]
+    public void Many_schedules_are_replanned_in_steps_and_none_fires_by_the_old_calendar()
+    {
+        const int Schedules = 6_000;
+        using var cluster = new NearLimitEngine();
+        cluster.Apply(new PutCalendar("default", "c", new byte[1]));
+        foreach (var some in Enumerable.Range(0, Schedules).Chunk(100))
+        {
+            cluster.Apply(new PutSchedules("default", ["q"], Array.ConvertAll(some, static i => new ScheduleSpec
+            {
+                Name = BitConverter.GetBytes(i),
+                Rules = new SchedulePolicy { Calendar = "c" },
+            })));
+            cluster.Apply(new PlanOccurrences([.. Unplanned().Select(static needed => new ScheduleStep(
+                needed.Schedule, needed.Revision, needed.AfterMs, null, [new(500, 500, default)], IsLast: true)
+            {
+                Job = new NewJob { Id = new byte[1] },
+                Calendar = new CalendarPlan(needed.Calendar!.Revision),
+            })]));
+        }
+
+        Assert.Empty(Unplanned());
+        cluster.Apply(new PutCalendar("default", "c", new byte[2]));
+        Assert.InRange(Unplanned().Count, 1, Schedules / 2);
+        cluster.ClockMs = 500;
+        for (var steps = 0; cluster.Apply(new AdvanceTime(500)).Code == ResultCode.Partial; steps++)
+        {
+            Assert.InRange(steps, 0, 100);
+        }
+
+        Assert.Equal(Schedules, Unplanned().Count);
+        Assert.All(Unplanned(), needed => Assert.Empty(cluster.Engine.Schedules.Find(needed.Schedule)!.RecentRuns));
+
+        IReadOnlyList<PlanningRequest> Unplanned() => cluster.Engine.Planning.NeededOccurrences(int.MaxValue);
+    }
+
+    private static bool IsHoliday(DateTime day) => Holidays.Any(range =>
+        string.CompareOrdinal(range[..10], Text(day)[..10]) <= 0
+        && string.CompareOrdinal(Text(day)[..10], range[^10..]) <= 0);
+
+    private static string Text(DateTime time) => time.ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
+
+    private static CompiledSchedule InBerlin() =>
+        new(new ScheduleDefinition { Zone = Berlin, Specs = [new EverySpec("1h")] }, ZoneData.Embedded);
+
+    private int CountOf(ScheduleOutcome outcome) =>
+        _outcomes.Where(each => each.Line.Outcome == outcome).Sum(static each => each.Line.Count);
+
+    private DateTime LocalOf(long ms) => InBerlin().LocalTimeOf(_epochMs + ms).DateTime;
+
+    private long MsOf(string local) => InBerlin().InstantOfLocalMs(
+        (long)(DateTime.Parse(local, CultureInfo.InvariantCulture) - DateTime.UnixEpoch).TotalMilliseconds) - _epochMs;
+
+    private void PutCalendar(params string[] dates) =>
+        Apply(CalendarCodec.Read("default", new V1.CalendarSpec { Name = "c", Dates = { dates } }));
+
+    private void PutSchedule(string cron, V1.NonBusinessDayPolicy policy, ScheduleMisfire misfire = default)
+    {
+        var times = new V1.ScheduleTimes { Cron = { cron }, TimeZone = Berlin, Calendar = "c" };
+        times.NonBusinessDay = policy;
+        Apply(new PutSchedules("default", ["q"],
+        [
+            new ScheduleSpec
+            {
+                Name = "s"u8.ToArray(),
+                Definition = new V1.ScheduleSpec { Name = "default/s", Times = times }.ToByteArray(),
+                Rules = new SchedulePolicy
+                {
+                    Calendar = "c",
+                    MovesOccurrences = policy != V1.NonBusinessDayPolicy.Skip,
+                    Misfire = misfire,
+                    Overlap = ScheduleOverlap.AllowAll,
+                },
+            },
+        ]));
+    }
+
+    private void Apply(Command command)
+    {
+        var result = _engine.Apply(_nowMs, command)[0];
+        Assert.All(result.Items, static item => Assert.Equal(ResultCode.Done, item.Code));
+        foreach (var schedule in _engine.State.Schedules.Values)
+        {
+            while (schedule.Ended.TryDequeue(out var line))
+            {
+                _outcomes.Add((line, LocalOf(_nowMs)));
+            }
+        }
+    }
+
+    // Plans like the leader, and advances the clock from one armed occurrence to the next.
+    private void RunUntil(string local)
+    {
+        var (schedule, endMs) = (_engine.State.Schedules[("default", "s")], MsOf(local));
+        for (var isAtEnd = false; !isAtEnd;)
+        {
+            while (_engine.Engine.Planning.NeededOccurrences(1) is [var needed])
+            {
+                var rules = schedule.Spec.Rules;
+                var times = _calendar.Read(schedule.Spec.Definition, holidays: needed.Calendar);
+                var step = (rules.MovesOccurrences
+                    ? new MovedOccurrencePlanner(times, rules, _epochMs, _nowMs, needed).Plan()
+                    : new OccurrencePlanner(times, rules, _epochMs, _nowMs).Plan(in needed))!.Value;
+                Apply(new PlanOccurrences([step with
+                {
+                    Job = schedule.Spec.Job with { Id = schedule.Spec.Name },
+                    Calendar = step.Calendar ?? new CalendarPlan(needed.Calendar!.Revision),
+                }]));
+            }
+
+            isAtEnd = _nowMs == endMs;
+            _nowMs = Math.Min(endMs, schedule.Armed[0].DueMs);
+            Apply(new AdvanceTime(_nowMs));
+        }
+    }
+}
