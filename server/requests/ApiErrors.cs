@@ -408,16 +408,9 @@ internal static class ApiErrors
             Wrong("due", "it is too far in the future. The limit is 33 years after cluster creation.")),
         ResultCode.InvalidState => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
             $"Job '{what}' cannot be changed in its current state.", ("id", what)),
-        ResultCode.ScheduleBusy => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
-            $"Job '{what}' belongs to a schedule with a fixed delay, and another of its runs is active. Wait for that "
-                + "run to finish, or cancel it.",
-            ("id", what)),
-        ResultCode.CalendarNotFound => new(StatusCode.NotFound, ErrorReason.CalendarNotFound,
-            $"The calendar of schedule '{what}' does not exist. Create it first: schedctl calendar put"),
-        ResultCode.TooManyCalendars => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
-            $"Cannot add calendar '{what}': the limit is {Limits.CalendarsPerNamespace} per namespace and "
-                + $"{Limits.CalendarsMax} per cluster. Delete unused calendars.",
-            ("limit", "calendars")),
+        ResultCode.ScheduleBusy => ScheduleBusy(what),
+        ResultCode.CalendarNotFound => CalendarNotFound(what),
+        ResultCode.TooManyCalendars => TooManyCalendars(what),
         ResultCode.ScheduleNotFound => new(StatusCode.NotFound, ErrorReason.ScheduleNotFound,
             $"There is no schedule '{what}' in this namespace.", ("schedule", what)),
         ResultCode.RevisionConflict => new(StatusCode.Aborted, ErrorReason.EtagMismatch,
@@ -452,6 +445,19 @@ internal static class ApiErrors
         ResultCode.Partial => Overloaded("The request was too large for one step. Try again."),
         _ => Internal($"Unexpected code {code} for '{what}'."),
     };
+
+    private static ApiError CalendarNotFound(string schedule) => new(StatusCode.NotFound, ErrorReason.CalendarNotFound,
+        $"The calendar of schedule '{schedule}' does not exist. Create it first: schedctl calendar put");
+
+    private static ApiError TooManyCalendars(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
+        $"Cannot add calendar '{name}': the limit is {Limits.CalendarsPerNamespace} per namespace and "
+            + $"{Limits.CalendarsMax} per cluster. Delete unused calendars.",
+        ("limit", "calendars"));
+
+    private static ApiError ScheduleBusy(string id) => new(StatusCode.FailedPrecondition, ErrorReason.InvalidState,
+        $"Job '{id}' belongs to a schedule with a fixed delay, and another of its runs is active. Wait for that run to "
+            + "finish, or cancel it.",
+        ("id", id));
 
     /// <summary>The job exists, but its state does not allow the requested change.</summary>
     public static ApiError InvalidState(string id, RunState state)

@@ -506,20 +506,16 @@ internal sealed partial class ModelState
         }
 
         var isCorrected = !schedule.Running.Remove(run.Seq);
-        if (batch is not null && !isCorrected)
+        if (!isCorrected)
         {
-            batch.RunMs = (int)Math.Clamp(ClockMs - batch.RunStartedMs, 0, int.MaxValue);
+            schedule.NoteFinish(ClockMs);
+            batch?.RunMs = (int)Math.Clamp(ClockMs - batch.RunStartedMs, 0, int.MaxValue);
         }
 
         var (end, runMs) = batch is null ? (run.State, run.RunMs) : (batch.EndOfRun, batch.RunMs);
         if (isCorrected && (!run.HasEndedForSchedule || end == batch?.Recorded))
         {
             return;
-        }
-
-        if (!isCorrected)
-        {
-            schedule.NoteFinish(ClockMs);
         }
 
         batch?.Recorded = end;

@@ -51,7 +51,7 @@ public sealed class FixedDelayTests
         var spec = NewSpec();
         spec.Paused = true;
         Assert.Null(await PutAsync(script, spec));
-        await Task.Delay(10 * Delay, script.Time, CancellationToken.None);
+        await PassAsync(10 * Delay, script.Time);
         await script.Client.Schedules.ResumeAsync("s", catchUp: true);
 
         var runs = await RunAsync(script, 2, static _ => JobResult.Success());
@@ -69,7 +69,7 @@ public sealed class FixedDelayTests
         Assert.Null(await PutAsync(script, spec));
 
         var run = Assert.Single(await RunAsync(script, 1, static _ => JobResult.Success()));
-        await Task.Delay(Slack, script.Time, CancellationToken.None);
+        await PassAsync(Slack, script.Time);
 
         Assert.InRange(run.Start, start, start + Slack);
         var schedule = await SchedulesOf(script).GetScheduleAsync(new() { Name = "s" });
@@ -101,12 +101,15 @@ public sealed class FixedDelayTests
             }
 
             Assert.Null(await PutAsync(script, NewSpec()));
-            Assert.Null(await PutAsync(script, (await SchedulesOf(script).GetScheduleAsync(new() { Name = "s" })).Spec));
+            var stored = await SchedulesOf(script).GetScheduleAsync(new() { Name = "s" });
+            Assert.Null(await PutAsync(script, stored.Spec));
             var now = script.Time.GetUtcNow();
             var backfill = await Assert.ThrowsAsync<SchedException>(
                 () => script.Client.Schedules.BackfillAsync("s", now.AddHours(-2), now.AddHours(-1)));
             Assert.Equal(ErrorReasons.InvalidField, backfill.Reason);
         });
+
+    private static Task PassAsync(TimeSpan delay, TimeProvider time) => Task.Delay(delay, time, CancellationToken.None);
 
     private static V1.ScheduleSpec NewSpec() =>
         new() { Name = "s", Times = new() { FixedDelay = "10s" }, Policy = new(), Job = new() { Type = "t" } };
@@ -129,7 +132,7 @@ public sealed class FixedDelayTests
         _ = new JobWorker(script.WorkerOptions with { Slots = 4 }, async (_, _) =>
         {
             var start = script.Time.GetUtcNow();
-            await Task.Delay(RunTime, script.Time, CancellationToken.None);
+            await PassAsync(RunTime, script.Time);
             runs.Add((start, script.Time.GetUtcNow()));
             if (runs.Count == count)
             {
