@@ -82,6 +82,9 @@ internal sealed class Counts
     /// <summary>The number of schedule occurrences that reached an outcome.</summary>
     public int Occurrences { get; set; }
 
+    /// <summary>The number of runs that followed another run after a fixed delay.</summary>
+    public int DelayedRuns { get; set; }
+
     /// <summary>The number of missed schedule occurrences that have an outcome.</summary>
     public int LateOccurrences { get; set; }
 
@@ -147,6 +150,7 @@ internal sealed class Counts
         ("superseded", static counts => counts.Superseded, 100),
         ("single_starts", static counts => counts.SingleStarts, 100),
         ("occurrences", static counts => counts.Occurrences, 500),
+        ("delayed_runs", static counts => counts.DelayedRuns, 20),
         ("late_occurrences", static counts => counts.LateOccurrences, 20),
         ("occurrences_handed_over", static counts => counts.OccurrencesHandedOver, 5),
         ("killed_unproposed", static counts => counts.KilledUnproposed, 5),

@@ -19,6 +19,7 @@ internal sealed class HistoryChecker : IDisposable
     private readonly KeyRules _keys;
     private readonly MoveRules _moves;
     private readonly OccurrenceRules _occurrences;
+    private readonly FixedDelayRules _delays;
     private readonly CallRules _calls;
     private readonly HandlerRules _handlers;
     private readonly SessionRules _sessions = new();
@@ -35,6 +36,7 @@ internal sealed class HistoryChecker : IDisposable
         _keys = new KeyRules(jobs, Counts);
         _moves = new MoveRules(jobs);
         _occurrences = new OccurrenceRules(jobs, Counts);
+        _delays = new FixedDelayRules(Counts);
         _calls = new CallRules(jobs, Counts);
         _handlers = new HandlerRules(jobs, Counts, clockError.Ticks);
     }
@@ -207,6 +209,7 @@ internal sealed class HistoryChecker : IDisposable
             }
         }
 
+        _delays.Check(entry);
         _moves.Check(entry);
     }
 }

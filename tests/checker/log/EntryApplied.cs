@@ -64,11 +64,22 @@ internal sealed record TimeRewound(long Schedule, (long FromMs, long ToMs)[] Pas
 internal sealed record RunStarted(string Job, string Queue, long Seq, long DueMs) : Fact;
 
 /// <summary>A schedule has a new definition, effective after a given time.</summary>
-/// <param name="PeriodMs">The schedule's interval. Fire times are aligned to the Unix epoch.</param>
+/// <param name="PeriodMs">The interval, aligned to the Unix epoch; 0 if the schedule has a fixed delay.</param>
 /// <param name="RunsAllMissed">
 /// True if all missed runs are started after an outage; false if only the most recent one is.
 /// </param>
 internal sealed record ScheduleDefined(long Schedule, long PeriodMs, long AfterMs, bool RunsAllMissed) : Fact;
+
+/// <summary>The state of a schedule after an entry. It follows the entry's other facts about the schedule.</summary>
+/// <param name="DelayMs">The fixed delay; 0 for none.</param>
+/// <param name="Live">The runs that are unfinished, or whose batch is.</param>
+internal sealed record ScheduleSeen(long Schedule, long Revision, long DelayMs, long[] Live) : Fact
+{
+    public bool IsPaused { get; init; }
+
+    /// <summary>True if occurrences of an earlier definition are waiting for capacity.</summary>
+    public bool HasWaiting { get; init; }
+}
 
 /// <summary>A new entry in a schedule's occurrence history.</summary>
 internal sealed record OccurrencesEnded(long Schedule, OccurrenceEntry Line) : Fact;

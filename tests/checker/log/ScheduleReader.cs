@@ -7,14 +7,18 @@ namespace Sched.Tests.Checker.Log;
 
 /// <summary>
 /// Reads a log entry's effects on schedules from the reference model's state. Every simulated schedule fires at a fixed
-/// interval, which this class reads from a job label.
+/// interval or has a fixed delay, which this class reads from a job label.
 /// </summary>
 internal sealed class ScheduleReader
 {
     /// <summary>The label that contains the interval.</summary>
     public const string PeriodLabel = "period-ms";
 
+    /// <summary>The label that contains the fixed delay.</summary>
+    public const string DelayLabel = "delay-ms";
+
     private readonly Dictionary<long, long> _revisions = [];
+    private readonly Dictionary<long, long> _delays = [];
     private readonly HashSet<long> _started = [];
 
     /// <summary>Number of schedules.</summary>
@@ -41,8 +45,9 @@ internal sealed class ScheduleReader
                 }
 
                 _revisions[schedule.Seq] = schedule.Revision;
+                _delays[schedule.Seq] = LabelOf(schedule, DelayLabel);
                 yield return new ScheduleDefined(
-                    schedule.Seq, PeriodOf(schedule), schedule.DefinedAfterMs,
+                    schedule.Seq, LabelOf(schedule, PeriodLabel), schedule.DefinedAfterMs,
                     schedule.Spec.Rules.Misfire == ScheduleMisfire.All);
             }
 
@@ -50,6 +55,16 @@ internal sealed class ScheduleReader
             {
                 yield return line;
             }
+        }
+
+        foreach (var schedule in state.Schedules.Values)
+        {
+            yield return new ScheduleSeen(
+                schedule.Seq, schedule.Revision, _delays[schedule.Seq], [.. schedule.Running.Keys])
+            {
+                IsPaused = schedule.IsPaused,
+                HasWaiting = schedule.Waiting.Count > 0,
+            };
         }
 
         foreach (var gone in state.GoneSchedules)
@@ -76,9 +91,9 @@ internal sealed class ScheduleReader
         }
     }
 
-    private static long PeriodOf(ModelSchedule schedule)
+    private static long LabelOf(ModelSchedule schedule, string name)
     {
-        var label = JobBody.Read(schedule.Spec.Job.Spec.Body).Labels.Single(static each => each.Key == PeriodLabel);
-        return long.Parse(label.Value, CultureInfo.InvariantCulture);
+        var label = JobBody.Read(schedule.Spec.Job.Spec.Body).Labels.SingleOrDefault(each => each.Key == name);
+        return long.Parse(label.Value ?? "0", CultureInfo.InvariantCulture);
     }
 }

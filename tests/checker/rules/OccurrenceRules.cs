@@ -7,13 +7,14 @@ namespace Sched.Tests.Checker.Rules;
 /// <summary>
 /// Checks that every schedule occurrence has exactly one outcome, even across leader changes (P13). The expected
 /// occurrences are computed independently of the engine, from the schedule's interval alone.
+/// <see cref="FixedDelayRules"/> checks the occurrences of a fixed delay.
 /// </summary>
 internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
 {
     private readonly Dictionary<long, ScheduleFacts> _schedules = [];
 
     // Schedules that were redefined and affected by a clock rewind. They may run an occurrence twice: once under the
-    // old definition and once under the new.
+    // old definition and once under the new. A fixed delay can also lead to the same fire time again.
     private readonly HashSet<string> _redefined = [];
     private long _greatestMs;
 
@@ -56,6 +57,10 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
     {
         var schedule = _schedules[ended.Schedule];
         var (line, count) = (ended.Line, 0);
+        if (schedule.HasFixedDelayAt(line.FirstMs))
+        {
+            return;
+        }
 
         // After a clock rewind, an outcome can be for a future occurrence: one that fired before the rewind but had to
         // wait for an earlier run.
@@ -102,7 +107,7 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
     {
         var schedule = _schedules[back.Schedule];
         schedule.Passed = back.Passed;
-        if (schedule.Definitions.Count > 1)
+        if (schedule.Definitions is not [{ PeriodMs: > 0 }])
         {
             _redefined.Add(back.Schedule.ToString(CultureInfo.InvariantCulture));
         }
@@ -136,6 +141,9 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
         /// </summary>
         public (long FromMs, long ToMs)[] Passed { get; set; } = [];
 
+        public bool HasFixedDelayAt(long occurrence) =>
+            Definitions[Math.Max(0, Definitions.FindLastIndex(each => each.AfterMs < occurrence))].PeriodMs == 0;
+
         public bool HasPassed(long occurrence) =>
             Array.Exists(Passed, range => range.FromMs <= occurrence && occurrence <= range.ToMs);
 
@@ -158,6 +166,11 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
             for (var i = 0; i < Definitions.Count; i++)
             {
                 var period = Definitions[i].PeriodMs;
+                if (period == 0)
+                {
+                    continue;
+                }
+
                 var last = i + 1 < Definitions.Count ? Math.Min(untilMs, Definitions[i + 1].AfterMs) : untilMs;
                 var first = ((Math.Max(afterMs, Definitions[i].AfterMs) / period) + 1) * period;
                 for (var occurrence = first; occurrence <= last; occurrence += period)

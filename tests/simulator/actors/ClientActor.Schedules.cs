@@ -58,7 +58,7 @@ internal sealed partial class ClientActor
         var random = new SeededRandom(_world.Options.Seed, $"schedule {number}");
         var periodMs = PeriodsMs[random.Below(PeriodsMs.Length)];
         var period = periodMs.ToString(CultureInfo.InvariantCulture);
-        var result = (await _client.Schedules.PutManyAsync([new ScheduleRequest
+        var request = new ScheduleRequest
         {
             Name = ScheduleOf(number),
             Times = new ScheduleTimes { Every = [$"{period}ms"] },
@@ -81,9 +81,16 @@ internal sealed partial class ClientActor
                 MissedInterval = random.Happens(1, 4) ? TimeSpan.FromMilliseconds(300) : null,
                 LateAfter = random.Happens(1, 2) ? TimeSpan.FromSeconds(2) : null,
             },
-        }]))[0];
-        Check([result]);
+        };
+        Check(await _client.Schedules.PutManyAsync([random.Happens(1, 4) ? WithFixedDelay(request, period) : request]));
     }
+
+    private static ScheduleRequest WithFixedDelay(ScheduleRequest request, string delayMs) => request with
+    {
+        Times = new ScheduleTimes { FixedDelay = $"{delayMs}ms" },
+        Job = request.Job with { Labels = new Dictionary<string, string> { [ScheduleReader.DelayLabel] = delayMs } },
+        Policy = new SchedulePolicy { LateAfter = request.Policy.LateAfter },
+    };
 
     private async Task PauseScheduleAsync(int number)
     {
