@@ -291,7 +291,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedules:
                 - name: backup
                   time_zone: Europe/Berlin
-                  cron: 30 2 * * *                # or a list; or every, every_days, rrule, at
+                  cron: 30 2 * * *                # or a list; or every, every_days, rrule, at, fixed_delay
                   overlap: BUFFER_ONE
                   misfire: LATEST
                   job: {type: backup, queue: ops, payload: all, run_timeout: 2h}

@@ -29,6 +29,12 @@ internal sealed class PutScheduleCommand
         HelpName = "DURATION",
     };
 
+    private readonly Option<string?> _fixedDelay = new("--fixed-delay")
+    {
+        Description = "Run this long after the previous run has finished: 90s, 15m. The first run is due immediately.",
+        HelpName = "DURATION",
+    };
+
     private readonly Option<string[]> _rrule = new("--rrule")
     {
         Description = "An RFC 5545 recurrence rule, DAILY to YEARLY.",
@@ -134,14 +140,15 @@ internal sealed class PutScheduleCommand
         _lateAfter.Aliases.Add("--grace"); // Its previous name.
         var command = new Command(name, description)
         {
-            _name, _cron, _every, _rrule, _at, _exclude, _zone, _type, _queue, _payload, _overlap, _misfire,
-            _lateAfter, _spread, _runbook,
+            _name, _cron, _every, _fixedDelay, _rrule, _at, _exclude, _zone, _type, _queue, _payload, _overlap,
+            _misfire, _lateAfter, _spread, _runbook,
         };
         command.AddOptions(_retry.All.Concat(_call.All).Append(_ping.Option).Append(_ping.NewAddress));
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             _ping.Check(parsed);
             RejectOverridden(parsed, _call.Url, _type);
+            RejectOverridden(parsed, _fixedDelay, _cron, _every, _rrule, _at, _exclude, _ping.Option);
             RejectOverridden(parsed, _ping.Option, [_type, _queue, .. _call.All]);
             ForeignCronDetector.Warn(parsed.GetValue(_cron) ?? [], environment, context.Printer.IsJson);
             var result = await context.CallAsync(client => call(parsed, client, stop));
@@ -190,6 +197,7 @@ internal sealed class PutScheduleCommand
                 ("next", schedule.State == ScheduleState.Paused
                     ? "none, it is paused. To resume it: "
                         + context.CommandLine(context.Namespace, "schedule", "resume", name)
+                    : ScheduleOutput.FollowsActiveRun(schedule) ? ScheduleOutput.AfterActiveRun
                     : string.Join('\n', schedule.Next.Take(NextShown).Select(static next => next.Local))),
                 ("note", NoteOf(schedule)));
         }
@@ -239,17 +247,18 @@ internal sealed class PutScheduleCommand
             Times = new ScheduleTimes(),
             Job = new JobRequest { Type = type },
         });
-        return request.Times is { Cron: [], Every: [], RRule: [], At: [] }
-            ? throw new UsageException("No recurrence specified. Use --cron, --every, --rrule or --at.")
+        return request.Times is { Cron: [], Every: [], RRule: [], At: [], FixedDelay: null }
+            ? throw new UsageException("No recurrence specified. Use --cron, --every, --fixed-delay, --rrule or --at.")
             : request;
     }
 
     // Applies the command-line options to a definition; settings without an option keep their values. Any of --cron,
-    // --every, --rrule and --at replaces all existing recurrence rules, so a new cron pattern also removes an old
-    // interval.
+    // --every, --fixed-delay, --rrule and --at replaces all existing recurrence rules, so a new cron pattern also
+    // removes an old interval.
     private ScheduleRequest Change(ParseResult parsed, ScheduleRequest request)
     {
-        var isNewTimes = new[] { _cron, _every, _rrule, _at }.Any(option => parsed.GetResult(option) is not null);
+        var isNewTimes = new Option[] { _cron, _every, _fixedDelay, _rrule, _at }
+            .Any(option => parsed.GetResult(option) is not null);
         var times = !isNewTimes ? request.Times : request.Times with
         {
             Cron = parsed.GetValue(_cron) ?? [],
@@ -257,7 +266,11 @@ internal sealed class PutScheduleCommand
             EveryDays = null,
             RRule = parsed.GetValue(_rrule) ?? [],
             At = parsed.GetValue(_at) ?? [],
+            FixedDelay = parsed.GetValue(_fixedDelay),
         };
+
+        // These settings belong to the replaced rules, and no option removes them.
+        times = times.FixedDelay is null ? times : times with { Phase = null, DstGap = null, DstRepeat = null };
         times = times with
         {
             TimeZone = parsed.GetValue(_zone) ?? times.TimeZone,

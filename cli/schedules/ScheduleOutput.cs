@@ -25,7 +25,14 @@ internal static class ScheduleOutput
     private static readonly Column[] DayColumns =
         [new("BAD DAY"), new("WORST"), new("RUNS", IsNumber: true), new("LONGEST")];
 
+    public const string AfterActiveRun = "after the active run";
+
     private const int BadDaysMax = 10;
+
+    /// <summary>Whether the next run's time is unknown because it depends on the end of the active run.</summary>
+    public static bool FollowsActiveRun(ScheduleInfo schedule) =>
+        schedule is { State: ScheduleState.Active, Running.Count: > 0, RunsLeft: not 0 }
+        && schedule.Request.Times.FixedDelay is not null;
 
     public static void List(Printer printer, IReadOnlyList<ScheduleInfo> schedules, DateTimeOffset now)
     {
@@ -41,7 +48,9 @@ internal static class ScheduleOutput
                 schedule.Name,
                 StateOf(schedule),
                 schedule.Description,
-                schedule.Next.Count == 0 ? "" : TimeText.Relative(schedule.Next[0].Due, now),
+                FollowsActiveRun(schedule) ? AfterActiveRun
+                    : schedule.Next.Count == 0 ? ""
+                    : TimeText.Relative(schedule.Next[0].Due, now),
                 TimeText.Relative(schedule.LastSuccess, now),
                 Took(schedule.TypicalDuration),
                 TimeText.Relative(schedule.LastFailure, now),
@@ -83,6 +92,7 @@ internal static class ScheduleOutput
             ("state", JsonFields.Word(schedule.State)),
             ("note", schedule.PauseNote),
             ("running", string.Join(", ", schedule.Running)),
+            ("next", FollowsActiveRun(schedule) ? AfterActiveRun : ""),
             ("waiting", schedule.Waiting == 0 ? "" : Number(schedule.Waiting)),
             ("runs left", schedule.RunsLeft is { } left ? Number(left) : ""),
             ("last success", TimeText.Show(schedule.LastSuccess)),

@@ -5,11 +5,12 @@ using Sched.Sdk;
 namespace Sched.Dashboard;
 
 /// <summary>
-/// A schedule's recurrence as a string: a cron pattern, an interval such as <c>every 15m</c>, a recurrence rule or a
-/// timestamp. Multiple rules are separated by a semicolon and a space.
+/// A schedule's recurrence as a string: a cron pattern, an interval such as <c>every 15m</c>, a fixed delay such as
+/// <c>delay 15m</c>, a recurrence rule or a timestamp. Multiple rules are separated by a semicolon and a space.
 /// </summary>
 public static partial class RecurrenceText
 {
+    private const string Delay = "delay ";
     private const string Between = "; ";
     private const string Every = "every ";
 
@@ -20,6 +21,7 @@ public static partial class RecurrenceText
         .. times.EveryDays is { } days ? [Of(days)] : (string[])[],
         .. times.RRule,
         .. times.At,
+        .. times.FixedDelay is { } delay ? [$"{Delay}{delay}"] : (string[])[],
     ]);
 
     /// <summary>
@@ -27,7 +29,7 @@ public static partial class RecurrenceText
     /// </summary>
     public static ScheduleTimes Change(ScheduleTimes times, string text)
     {
-        var changed = times with { Cron = [], Every = [], EveryDays = null, RRule = [], At = [] };
+        var changed = times with { Cron = [], Every = [], EveryDays = null, RRule = [], At = [], FixedDelay = null };
         const StringSplitOptions Options = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
         return text.Split(Between, Options).Aggregate(changed, Add);
     }
@@ -36,6 +38,9 @@ public static partial class RecurrenceText
         DaysForm().Match(rule) is { Success: true } days ? times with { EveryDays = Read(days) }
         : rule.StartsWith(Every, StringComparison.Ordinal) && InputParser.Span(rule[Every.Length..]) is not null
             ? times with { Every = [.. times.Every, rule[Every.Length..]] }
+        // The phase and the DST policies belong to the replaced rules, and the form cannot remove them.
+        : rule.StartsWith(Delay, StringComparison.Ordinal) && times.FixedDelay is null
+            ? times with { FixedDelay = rule[Delay.Length..], Phase = null, DstGap = null, DstRepeat = null }
         : rule.Contains("FREQ=", StringComparison.Ordinal) ? times with { RRule = [.. times.RRule, rule] }
         : PointForm().IsMatch(rule) ? times with { At = [.. times.At, rule] }
         : times with { Cron = [.. times.Cron, rule] };

@@ -84,9 +84,18 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
 
     /// <summary>Previews the fire times of a definition that has not been stored.</summary>
     public (List<UpcomingOccurrence> Next, string Description) Foresee(
-        ReadOnlyMemory<byte> definition, BusinessCalendar? calendar) => (
-        [.. NextOf(definition, calendar, nowMs + 1, []).Where(next => Times.CeilingMs(next.Due) > epochUnixMs + nowMs)],
-        ScheduleTimesReader.Description(ScheduleSpec.Parser.ParseFrom(definition.Span), epochUnixMs + nowMs));
+        ReadOnlyMemory<byte> definition, BusinessCalendar? calendar)
+    {
+        var spec = ScheduleSpec.Parser.ParseFrom(definition.Span);
+        var next = NextOf(definition, calendar, nowMs + 1, [])
+            .FindAll(occurrence => Times.CeilingMs(occurrence.Due) > epochUnixMs + nowMs);
+        if (spec.Times.FixedDelay.Length > 0)
+        {
+            next.ForEach(static occurrence => occurrence.Reason = "earliest");
+        }
+
+        return (next, ScheduleTimesReader.Description(spec, epochUnixMs + nowMs));
+    }
 
     private List<UpcomingOccurrence> NextOf(
         ReadOnlyMemory<byte> definition, BusinessCalendar? calendar, long fromMs,

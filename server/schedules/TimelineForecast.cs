@@ -124,7 +124,8 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
             _coming.Add(new TimelineRun(schedule, ScheduleMapper.ShownDueMs(next.DueMs, next.FireTimeMs)));
         }
 
-        // Compute more fire times only if the schedule's runs take long enough to delay other runs.
+        // Compute more fire times only if the schedule's runs take long enough to delay other runs. A schedule with a
+        // fixed delay has at most one planned occurrence, and none while a run is live, so it never overlaps itself.
         var comesOften = schedule.RunMs >= LongMs && view.Armed.Count > 1 && view.Armed[^1].DueMs < toMs;
         if (toMs > _nowMs && (view.IsPaused || comesOften))
         {

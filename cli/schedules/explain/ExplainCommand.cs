@@ -22,6 +22,12 @@ internal sealed class ExplainCommand
         HelpName = "DURATION",
     };
 
+    private readonly Option<string?> _fixedDelay = new("--fixed-delay")
+    {
+        Description = "Time from the end of a run to the next run. Lists the earliest possible times.",
+        HelpName = "DURATION",
+    };
+
     private readonly Option<int?> _everyDays = new("--every-days")
     {
         Description = "Run every N calendar days, counted from 1970-01-01, at the times given by --at.",
@@ -124,9 +130,9 @@ internal sealed class ExplainCommand
         var explain = new ExplainCommand(globals, environment);
         var command = new Command("explain", "Shows when a definition fires, and why. Works offline.");
         command.AddOptions(
-            explain._cron, explain._every, explain._everyDays, explain._at, explain._rrule, explain._file,
-            explain._exclude, explain._zone, explain._name, explain._from, explain._to, explain._gap, explain._overlap,
-            explain._all, explain._zoneData, explain._diff);
+            explain._cron, explain._every, explain._fixedDelay, explain._everyDays, explain._at, explain._rrule,
+            explain._file, explain._exclude, explain._zone, explain._name, explain._from, explain._to, explain._gap,
+            explain._overlap, explain._all, explain._zoneData, explain._diff);
         command.SetAction(explain.Run);
         return command;
     }
@@ -150,6 +156,12 @@ internal sealed class ExplainCommand
         {
             // Written to standard error, so that piped output contains only the table.
             _environment.Error.WriteLine($"Fires {ScheduleDescriber.Of(definition)}.\n");
+        }
+
+        if (compiled.FixedDelayMs > 0)
+        {
+            _environment.Error.WriteLine(
+                "These are the earliest possible times. Each run postpones the later ones by its duration.\n");
         }
 
         writer.Heading(parsed.GetValue(_diff) is not null);
@@ -182,7 +194,7 @@ internal sealed class ExplainCommand
     {
         if (parsed.GetValue(_file) is { } file)
         {
-            Option[] kinds = [_cron, _every, _everyDays, _at, _rrule];
+            Option[] kinds = [_cron, _every, _fixedDelay, _everyDays, _at, _rrule];
             return Array.Find(kinds, kind => parsed.GetResult(kind) is not null) is { } other
                 ? throw new UsageException($"--file and {other.Name} are mutually exclusive. Remove one.")
                 : FromFile(file, parsed);
@@ -197,6 +209,11 @@ internal sealed class ExplainCommand
             specs.Add(new EverySpec(every));
         }
 
+        if (parsed.GetValue(_fixedDelay) is { } delay)
+        {
+            specs.Add(new FixedDelaySpec(delay));
+        }
+
         if (parsed.GetValue(_everyDays) is { } days)
         {
             specs.Add(new DaysSpec(days, times));
@@ -209,7 +226,8 @@ internal sealed class ExplainCommand
         if (specs.Count == 0)
         {
             throw new UsageException(
-                "No recurrence specified. Use --cron, --every, --every-days with --at, --rrule, --at or --file.");
+                "No recurrence specified. Use --cron, --every, --fixed-delay, --every-days with --at, --rrule, --at or "
+                + "--file.");
         }
 
         return WithOptions(parsed, new ScheduleDefinition
@@ -254,6 +272,7 @@ internal sealed class ExplainCommand
         {
             CronSpec => "--cron",
             EverySpec => "--every",
+            FixedDelaySpec => "--fixed-delay",
             DaysSpec => "--every-days",
             RRuleSpec => "--rrule",
             _ => "--at",

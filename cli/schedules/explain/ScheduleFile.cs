@@ -93,6 +93,7 @@ internal static class ScheduleFile
             .. times.Every.Select(duration => new EverySpec(duration, phaseMs)),
             .. times.Rrule.Select(static rule => new RRuleSpec(rule)),
             .. times.At.Select(static at => new AtSpec(at)),
+            .. times.FixedDelay.Length == 0 ? (TimeSpec[])[] : [new FixedDelaySpec(times.FixedDelay)],
         ];
         return times.EveryDays is not { } days
             ? specs

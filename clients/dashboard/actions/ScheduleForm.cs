@@ -91,6 +91,7 @@ public sealed class ScheduleForm
             options.AddRange(times.Every.Select(static text => ("--every", text)));
             options.AddRange(times.RRule.Select(static text => ("--rrule", text)));
             options.AddRange(times.At.Select(static text => ("--at", text)));
+            AddIf("--fixed-delay", times.FixedDelay ?? "", "");
         }
 
         AddIf("--timezone", times.TimeZone, IsNew ? "UTC" : Present.Times.TimeZone);
@@ -150,6 +151,8 @@ public sealed class ScheduleForm
         "job.type" => "type",
         "job.queue" => "queue",
         "job.payload" => "input",
+        "policy.overlap" => "overlap",
+        "policy.misfire" => "missed",
         "policy.jitter" => "jitter",
         "policy.late_after" => "late",
         _ when path.StartsWith("times", StringComparison.Ordinal) => "when",

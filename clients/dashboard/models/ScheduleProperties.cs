@@ -5,6 +5,11 @@ namespace Sched.Dashboard;
 /// <summary>Describes a schedule's definition, one property per line. Diffs compare these lines.</summary>
 public static class ScheduleProperties
 {
+    /// <summary>Whether the next run's time is unknown because it depends on the end of the active run.</summary>
+    public static bool FollowsActiveRun(ScheduleInfo schedule) =>
+        schedule is { State: ScheduleState.Active, Running.Count: > 0, RunsLeft: not 0 }
+        && schedule.Request.Times.FixedDelay is not null;
+
     public static IEnumerable<(string Name, string Text)> Of(ScheduleRequest schedule)
     {
         var (times, rules, job) = (schedule.Times, schedule.Policy, schedule.Job);
@@ -25,21 +30,25 @@ public static class ScheduleProperties
             yield return ("Max attempts", NumberText.Count(retry.MaxAttempts));
         }
 
-        yield return ("Missed runs", rules.Misfire switch
+        if (times.FixedDelay is null)
         {
-            Misfire.Skip => "missed runs are skipped",
-            Misfire.All => "all missed runs start",
-            _ => "the last missed run starts as soon as possible",
-        });
-        yield return ("If still running", rules.Overlap switch
-        {
-            Overlap.BufferOne => "one run waits for it to finish",
-            Overlap.BufferAll => "all runs wait for it to finish",
-            Overlap.CancelOther => "it is asked to stop, and then the new one starts",
-            Overlap.TerminateOther => "it is terminated, and the new one starts",
-            Overlap.AllowAll => "the new one starts anyway",
-            _ => "the new one is skipped",
-        });
+            yield return ("Missed runs", rules.Misfire switch
+            {
+                Misfire.Skip => "missed runs are skipped",
+                Misfire.All => "all missed runs start",
+                _ => "the last missed run starts as soon as possible",
+            });
+            yield return ("If still running", rules.Overlap switch
+            {
+                Overlap.BufferOne => "one run waits for it to finish",
+                Overlap.BufferAll => "all runs wait for it to finish",
+                Overlap.CancelOther => "it is asked to stop, and then the new one starts",
+                Overlap.TerminateOther => "it is terminated, and the new one starts",
+                Overlap.AllowAll => "the new one starts anyway",
+                _ => "the new one is skipped",
+            });
+        }
+
         if (rules.LateAfter is { } late)
         {
             yield return ("Late", $"if no run has succeeded {DurationFormat.Short(late)} after it is due");

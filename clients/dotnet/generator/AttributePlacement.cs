@@ -4,13 +4,14 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Sched.Hosting.Generator;
 
-/// <summary>Finds each <c>[Job]</c> and <c>[Cron]</c> that has no effect, and explains where it belongs.</summary>
+/// <summary>Finds each job or schedule attribute that has no effect, and explains where it belongs.</summary>
 /// <param name="program">The compilation.</param>
 /// <param name="services">The type arguments of the compilation's <c>AllowMethodCalls</c> calls.</param>
 internal sealed class AttributePlacement(Compilation program, IReadOnlyList<ITypeSymbol> services)
 {
     public const string Job = "Sched.Hosting.JobAttribute";
     public const string Cron = "Sched.Hosting.CronAttribute";
+    public const string FixedDelay = "Sched.Hosting.FixedDelayAttribute";
 
     // Whether all target services of method-call jobs are known. False when compiling a library, or when
     // AllowMethodCalls is called with a type parameter.
@@ -43,18 +44,18 @@ internal sealed class AttributePlacement(Compilation program, IReadOnlyList<ITyp
             from symbol in annotated.Concat(ofLibraries).Distinct(SymbolEqualityComparer.Default)
             from attribute in symbol.GetAttributes()
             let name = attribute.AttributeClass?.ToDisplayString()
-            let fix = name == Job ? JobFix(symbol, attribute) : name == Cron ? CronFix(symbol) : null
+            let fix = name == Job ? JobFix(symbol, attribute) : name is Cron or FixedDelay ? ScheduleFix(symbol) : null
             where fix is not null
             select Diagnostic.Create(
                 Diagnostics.UnreadAttribute,
                 attribute.ApplicationSyntaxReference?.GetSyntax(cancellationToken).GetLocation(),
-                name == Job ? "Job" : "Cron",
+                name == Job ? "Job" : name == Cron ? "Cron" : "FixedDelay",
                 NameOf(symbol),
                 fix);
     }
 
-    // [Cron] on a message handler is not checked here; SCHED003 reports it.
-    private static string? CronFix(ISymbol symbol) => symbol switch
+    // A schedule on a message handler is not checked here; SCHED003 reports it.
+    private static string? ScheduleFix(ISymbol symbol) => symbol switch
     {
         INamedTypeSymbol type when type.IsAbstract || type.IsGenericType || !Handler.JobsOf(type).Any() =>
             "Put it on a class that implements IJob and is neither abstract nor generic.",

@@ -54,7 +54,8 @@ internal static class CatalogSource
     private static string Catalog(IEnumerable<Handler> handlers) =>
         handlers.FirstOrDefault(static each => !each.IsReachable) is { } hidden
             ? "throw new global::System.InvalidOperationException(" + Text(
-                $"[Cron] on {hidden.Type.Replace("global::", "")} has no effect, because this program cannot access "
+                $"[{(hidden.Schedule?.Delay is null ? "Cron" : "FixedDelay")}] on "
+                + $"{hidden.Type.Replace("global::", "")} has no effect, because this program cannot access "
                 + "the class. Make it public, or pass your own JobCatalog to AddSched.") + ")"
             : $"new JobCatalog(){string.Concat(handlers.Select(Line))}";
 

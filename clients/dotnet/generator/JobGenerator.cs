@@ -46,14 +46,16 @@ public sealed class JobGenerator : IIncrementalGenerator
                 static (node, _) => node is GenericNameSyntax { Identifier.Text: "AllowMethodCalls" },
                 AttributePlacement.ServiceOf)
             .Collect();
-        var annotated = SymbolsWith(AttributePlacement.Job).Combine(SymbolsWith(AttributePlacement.Cron));
+        var annotated = SymbolsWith(AttributePlacement.Job).Combine(SymbolsWith(AttributePlacement.Cron))
+            .Combine(SymbolsWith(AttributePlacement.FixedDelay));
         context.RegisterSourceOutput(
             context.CompilationProvider.Combine(services).Combine(annotated),
             static (output, found) =>
             {
-                var ((program, services), (jobs, crons)) = found;
+                var ((program, services), ((jobs, crons), delays)) = found;
                 new AttributePlacement(program, [.. services.OfType<ITypeSymbol>()])
-                    .Check(jobs.Concat(crons), output.CancellationToken).ToList().ForEach(output.ReportDiagnostic);
+                    .Check(jobs.Concat(crons).Concat(delays), output.CancellationToken)
+                    .ToList().ForEach(output.ReportDiagnostic);
             });
 
         IncrementalValueProvider<ImmutableArray<ISymbol>> SymbolsWith(string attribute) => context.SyntaxProvider

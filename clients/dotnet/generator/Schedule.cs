@@ -3,7 +3,7 @@ using Sched.Calendar;
 
 namespace Sched.Hosting.Generator;
 
-/// <summary>The arguments of a class's <c>[Cron]</c> attributes.</summary>
+/// <summary>The arguments of a class's <c>[Cron]</c> or <c>[FixedDelay]</c> attributes.</summary>
 /// <param name="Patterns">
 /// The cron patterns, joined by newlines. A string is used instead of an array so that the record has value equality.
 /// </param>
@@ -18,12 +18,28 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
     // Maps Windows zone names to IANA names, such as "W. Europe Standard Time=Europe/Berlin".
     private static readonly Lazy<string[]> WindowsZones = new(static () => Read("windows-zones.txt"));
 
-    public IEnumerable<string> Cron => Patterns.Split(Line);
+    /// <summary>The fixed delay; null for a cron schedule.</summary>
+    public string? Delay { get; private set; }
 
-    /// <summary>
-    /// Combines the <c>[Cron]</c> attributes of a class into one schedule. Returns null if the class has none.
-    /// </summary>
+    private bool IsMixed { get; set; }
+
+    private string[] Cron => Delay is null ? Patterns.Split(Line) : [];
+
+    /// <summary>Combines the attributes of a class into one schedule. Returns null if the class has none.</summary>
     public static Schedule? Of(INamedTypeSymbol type)
+    {
+        var delay = type.GetAttributes()
+            .FirstOrDefault(static each => each.AttributeClass?.ToDisplayString() == AttributePlacement.FixedDelay);
+        return delay?.ConstructorArguments is [var text]
+            ? new Schedule("", "UTC", delay.NamedArguments.FirstOrDefault().Value.Value as string)
+            {
+                Delay = text.Value as string ?? "",
+                IsMixed = OfCron(type) is not null,
+            }
+            : OfCron(type);
+    }
+
+    private static Schedule? OfCron(INamedTypeSymbol type)
     {
         Schedule[] all = [.. type.GetAttributes()
             .Where(static each => each.AttributeClass?.ToDisplayString() == AttributePlacement.Cron)
@@ -47,6 +63,11 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
     {
         try
         {
+            if (Delay is not null)
+            {
+                _ = DurationText.ParseMs(Delay);
+            }
+
             foreach (var pattern in Cron)
             {
                 _ = CronPattern.Parse(pattern, default);
@@ -57,7 +78,8 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
             return error.Line;
         }
 
-        return Zone.Contains(Line) ? "It has two time zones. Use the same one in each [Cron]."
+        return IsMixed ? "It has both [Cron] and [FixedDelay]. Remove one."
+            : Zone.Contains(Line) ? "It has two time zones. Use the same one in each [Cron]."
             : LateAfter?.Contains(Line) is true ? "It has two values for LateAfter. Keep one."
             : LateAfter is not null && !DurationFormat.TryParse(LateAfter, out _)
                 ? $"LateAfter is '{LateAfter}'. Use {DurationFormat.Forms}."

@@ -75,7 +75,8 @@ public sealed class JobCatalog
     /// <summary>Registers a handler for jobs without a message.</summary>
     /// <typeparam name="TJob">The handler. Dependency injection creates it for each attempt.</typeparam>
     /// <param name="times">
-    /// The job's schedule. Default: the handler's <see cref="CronAttribute"/>, or no schedule.
+    /// The job's schedule. Default: the handler's <see cref="CronAttribute"/> or <see cref="FixedDelayAttribute"/>, or
+    /// no schedule.
     /// </param>
     /// <param name="lateAfter">
     /// An alert fires if a run has not succeeded this long after its scheduled time, 1 s to 1 year. Default: as for
@@ -84,7 +85,7 @@ public sealed class JobCatalog
     /// <returns>This catalog, for chaining.</returns>
     /// <exception cref="ArgumentException">
     /// The job type already has a handler, the handler has both <paramref name="times"/> and a
-    /// <see cref="CronAttribute"/>, or <paramref name="lateAfter"/> is given without <paramref name="times"/>.
+    /// schedule attribute, or <paramref name="lateAfter"/> is given without <paramref name="times"/>.
     /// </exception>
     /// <exception cref="InvalidOperationException">A <c>[Job]</c> or <c>[Cron]</c> would have no effect.</exception>
     public JobCatalog Add<[DynamicallyAccessedMembers(Constructors)] TJob>(
@@ -92,17 +93,18 @@ public sealed class JobCatalog
         where TJob : class, IJob
     {
         UnreadAttributes.CheckHandler(typeof(TJob), typeof(TJob));
-        var cron = CronSchedule.Of(typeof(TJob));
-        if (times is not null && cron is not null)
+        var declared = AttributeSchedule.Of(typeof(TJob));
+        if (times is not null && declared is not null)
         {
             throw new ArgumentException(
-                $"{typeof(TJob)} has a [Cron] attribute, which 'times' would override. Remove one.", nameof(times));
+                $"{typeof(TJob)} has a [Cron] or [FixedDelay] attribute, which 'times' would override. Remove one.",
+                nameof(times));
         }
 
         if (times is null && lateAfter is not null)
         {
             throw new ArgumentException(
-                "It has no effect without 'times'. Pass both, or set LateAfter in [Cron].", nameof(lateAfter));
+                "It has no effect without 'times'. Pass both, or set LateAfter in the attribute.", nameof(lateAfter));
         }
 
         return Add(new JobEntry
@@ -110,8 +112,8 @@ public sealed class JobCatalog
             Kind = JobKind.Of(typeof(TJob)),
             Handler = typeof(TJob),
             Service = ServiceDescriptor.Scoped<TJob, TJob>(),
-            Times = times ?? cron?.Times,
-            LateAfter = lateAfter ?? cron?.LateAfter,
+            Times = times ?? declared?.Times,
+            LateAfter = lateAfter ?? declared?.LateAfter,
             RunAsync = static (services, _, job, cancellationToken) =>
                 services.GetRequiredService<TJob>().RunAsync(job, cancellationToken),
         });

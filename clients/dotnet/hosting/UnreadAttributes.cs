@@ -4,12 +4,13 @@ using System.Reflection;
 namespace Sched.Hosting;
 
 /// <summary>
-/// Rejects a <c>[Job]</c> or <c>[Cron]</c> that would have no effect. These runtime checks cover what the source
-/// generator cannot see: hand-written catalogs, and services that another assembly allows or implements.
+/// Rejects a <c>[Job]</c>, <c>[Cron]</c> or <c>[FixedDelay]</c> that would have no effect. These runtime checks cover
+/// what the source generator cannot see: hand-written catalogs, and services that another assembly allows or
+/// implements.
 /// </summary>
 internal static class UnreadAttributes
 {
-    private const string CronFix = "Put it on a class that implements IJob.";
+    private const string ScheduleFix = "Put it on a class that implements IJob.";
     private const string Trimmed = "The source generator checks the methods whose metadata is trimmed.";
 
     /// <summary>
@@ -20,12 +21,12 @@ internal static class UnreadAttributes
     {
         if (!message.IsAssignableTo(typeof(IJob)))
         {
-            Reject<CronAttribute>([message], CronFix);
+            RejectSchedule([message], ScheduleFix);
         }
 
         var parents = WithBaseClasses(message).Skip(1).ToArray();
         var fix = $"It is not inherited. Put it on {message}.";
-        Reject<CronAttribute>(parents.Where(static each => each.IsAbstract), fix);
+        RejectSchedule([.. parents.Where(static each => each.IsAbstract)], fix);
         if (!message.IsDefined(typeof(JobAttribute)))
         {
             Reject<JobAttribute>(parents, fix);
@@ -44,7 +45,7 @@ internal static class UnreadAttributes
         if (handler != message && !handler.IsAssignableTo(typeof(IJob)))
         {
             Reject<JobAttribute>(classes, fix);
-            Reject<CronAttribute>(classes, CronFix);
+            RejectSchedule(classes, ScheduleFix);
         }
     }
 
@@ -60,7 +61,7 @@ internal static class UnreadAttributes
         {
             Reject<JobAttribute>(
                 classes, "Put it on each method that jobs call, in the type that AllowMethodCalls names.");
-            Reject<CronAttribute>(classes, CronFix);
+            RejectSchedule(classes, ScheduleFix);
         }
 
         var annotated = classes.Concat(service.GetInterfaces()).SelectMany(MethodsOf)
@@ -86,6 +87,12 @@ internal static class UnreadAttributes
             throw new InvalidOperationException(
                 $"[{typeof(T).Name[..^nameof(Attribute).Length]}] on {Describe(member)} has no effect. {fix}");
         }
+    }
+
+    private static void RejectSchedule(Type[] classes, string fix)
+    {
+        Reject<CronAttribute>(classes, fix);
+        Reject<FixedDelayAttribute>(classes, fix);
     }
 
     private static IEnumerable<Type> WithBaseClasses(Type type)

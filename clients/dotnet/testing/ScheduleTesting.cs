@@ -10,17 +10,20 @@ public static class ScheduleTesting
 {
     extension(ScheduleTimes times)
     {
-        /// <summary>Reads the <see cref="CronAttribute"/> of a job.</summary>
+        /// <summary>Reads the <see cref="CronAttribute"/> or <see cref="FixedDelayAttribute"/> of a job.</summary>
         /// <typeparam name="TJob">The class of the handler.</typeparam>
         /// <returns>The times of the job's schedule.</returns>
         /// <exception cref="ArgumentException">The class has no such attribute.</exception>
         public static ScheduleTimes Of<TJob>()
             where TJob : IJob =>
-            CronSchedule.Of(typeof(TJob))?.Times
+            AttributeSchedule.Of(typeof(TJob))?.Times
                 ?? throw new ArgumentException(
-                    $"{typeof(TJob)} has no schedule. Add [Cron(\"PATTERN\", \"ZONE\")] to it.");
+                    $"{typeof(TJob)} has no schedule. Add [Cron(\"PATTERN\", \"ZONE\")] or [FixedDelay] to it.");
 
-        /// <summary>Lists the occurrences in a time range.</summary>
+        /// <summary>
+        /// Lists the occurrences in a time range. With a fixed delay, these are the earliest possible times, as if the
+        /// first run were due at <paramref name="from"/> and runs took no time.
+        /// </summary>
         /// <param name="from">The start of the range, inclusive.</param>
         /// <param name="to">The end of the range, exclusive.</param>
         /// <returns>The times in order, each with the offset of the schedule's zone.</returns>

@@ -26,6 +26,8 @@ export type ScheduleOptions = Optional<{
   phase: Time;
   /** Every n days at local times such as `09:00`, counted from the date `anchor`. */
   everyDays: { days: number; at: OneOrMany<string>; anchor?: string | undefined };
+  /** The time from the end of a run to the next run. Excludes other rules, jitter, `overlap` and `misfire`. */
+  fixedDelay: Duration;
   /** RFC 5545 recurrence rules. */
   rrule: OneOrMany<string>;
   /** One-off times. A string without a UTC offset is in the schedule's time zone. */
@@ -81,6 +83,7 @@ export const scheduleOptions = message({
   every: list(duration),
   phase: time,
   everyDays: message({ days: integer, at: list(text), anchor: text }),
+  fixedDelay: duration,
   rrule: list(text),
   at: list(time),
   exclude: list(text),

@@ -214,7 +214,7 @@ describe("job options", { concurrency: 4 }, () => {
   });
 });
 
-const SCHEDULE: Complete<ScheduleOptions> = {
+const SCHEDULE: Complete<Omit<ScheduleOptions, "fixedDelay">> = {
   cron: ["@yearly", "@monthly"],
   every: "90h",
   phase: new Date(FUTURE),
@@ -262,6 +262,16 @@ it("every schedule option is stored", async (t) => {
   assertStored(await read("schedules/s"), { ...expected, phase: FUTURE, labels, state: "PAUSED" });
 });
 
+it("a fixed delay is stored", async (t) => {
+  const { sched, read } = await connect({ name: "app" });
+  sched.job("t", {}, () => {}).schedule("s", { fixedDelay: "90s", paused: true });
+
+  work(t, sched);
+
+  await eventually(async () => (await read("schedules")).schedules[0]);
+  assertStored(await read("schedules/s"), { fixed_delay: "90s" });
+});
+
 it("every field of the protocol has an option", async () => {
   const { schemas } = (await new Sched().call<Json>("GET", "/v1/openapi.json")).components;
   const missing = (schema: string, options: object, ...others: string[]) =>
@@ -272,7 +282,7 @@ it("every field of the protocol has an option", async () => {
 
   assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob), []);
   assert.deepEqual(missing("RetryPolicy", OPTIONS.retry, "delays"), []);
-  assert.deepEqual(missing("ScheduleSpec", SCHEDULE, "name", "times", "policy"), []);
+  assert.deepEqual(missing("ScheduleSpec", SCHEDULE, "fixed_delay", "name", "times", "policy"), []);
 
   // Only an outbox needs versions.
   assert.deepEqual(missing("UniqueKey", {}, "key", "scope", "on_conflict", "version"), []);

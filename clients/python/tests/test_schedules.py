@@ -168,6 +168,15 @@ async def test_every_schedule_option_is_stored(url: str, name: str) -> None:
     assert stored["state"] == "PAUSED"
 
 
+async def test_a_fixed_delay_is_stored(url: str, name: str) -> None:
+    sched = AsyncSched(url, name=name)
+    sched.schedule(name, "t", fixed_delay=timedelta(seconds=90), paused=True)
+    async with sched.worker():
+        await eventually(lambda: sched.call("GET", f"/v1/schedules?contains={name}"), lambda page: page["schedules"])
+
+    assert (await sched.call("GET", f"/v1/schedules/{name}"))["fixed_delay"] == "90000ms"
+
+
 def test_an_invalid_declaration_is_rejected() -> None:
     sched = Sched(name="app")
     sched.schedule("taken", "t", cron=YEARLY)

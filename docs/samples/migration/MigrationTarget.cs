@@ -125,7 +125,11 @@ internal sealed partial class MigrationTarget(SchedClient client, string source,
                 + Show(schedule.Job));
         Print($"  {source,-8} {Show(theirs.Take(PrintedTimes))}");
         Print($"  {"sched",-8} {Show(ours.Take(PrintedTimes))}");
-        if (!isDeclared && !ours.SequenceEqual(theirs))
+        if (schedule.Times.FixedDelay is not null)
+        {
+            Print("  It has a fixed delay, so these are the earliest possible times, and they are not compared.");
+        }
+        else if (!isDeclared && !ours.SequenceEqual(theirs))
         {
             throw new NotSupportedException(
                 $"The fire times differ: only {source} fires at [{Show(theirs.Except(ours))}], and only Sched at "

@@ -12,6 +12,8 @@ internal sealed class QuartzTrigger(ITrigger trigger, IJobDetail detail)
     /// <summary>Whether the trigger becomes a job instead of a schedule.</summary>
     public bool FiresOnce => trigger is ISimpleTrigger { RepeatCount: 0 };
 
+    private bool HasFixedDelay => trigger is ISimpleTrigger { MeasureIntervalFromCompletion: true };
+
     /// <summary>Returns the job for a trigger that fires once.</summary>
     public JobRequest JobOf(JobRequest request)
     {
@@ -36,10 +38,14 @@ internal sealed class QuartzTrigger(ITrigger trigger, IJobDetail detail)
         // A trigger's end time is inclusive and a schedule's is exclusive, so add one millisecond.
         Times = Times() with
         {
-            Start = trigger.PreviousFireTimeUtc is null ? StartTime() : null,
+            Start = HasFixedDelay ? RoundUp(trigger.NextFireTimeUtc!.Value)
+                : trigger.PreviousFireTimeUtc is null ? StartTime()
+                : null,
             End = trigger.EndTimeUtc?.AddMilliseconds(1),
         },
-        Policy = WithOverlap(MisfireRules()) with { MisfireThreshold = trigger.MisfireThreshold },
+        Policy = HasFixedDelay
+            ? new SchedulePolicy()
+            : WithOverlap(MisfireRules()) with { MisfireThreshold = trigger.MisfireThreshold },
     };
 
     /// <summary>Returns the next fire time after the given time, rounded up to Sched's millisecond precision.</summary>
@@ -59,10 +65,11 @@ internal sealed class QuartzTrigger(ITrigger trigger, IJobDetail detail)
             DstRepeat = CronTranslator.OverlapTimesOf(expression),
             TimeZone = CronTranslator.IanaNameOf(cron.TimeZone.Id),
         },
-        ISimpleTrigger { RepeatCount: -1, MeasureIntervalFromCompletion: false } simple =>
-            ScheduleTimes.Elapsed(simple.RepeatInterval, phase: StartTime()),
+        ISimpleTrigger { RepeatCount: -1 } simple => HasFixedDelay
+            ? ScheduleTimes.WithFixedDelay(simple.RepeatInterval)
+            : ScheduleTimes.Elapsed(simple.RepeatInterval, phase: StartTime()),
         _ => throw new NotSupportedException(
-            "Only cron triggers, and simple triggers that fire once or forever at a fixed rate, can be migrated."),
+            "Only cron triggers, and simple triggers that fire once or forever, can be migrated."),
     };
 
     // Sched does not allow W (nearest weekday) in a list of days, so each W day gets its own pattern. In shorter

@@ -69,6 +69,17 @@ public sealed record ScheduleTimes
     }
 
     /// <summary>
+    /// The time from the end of a run, including its retries and its batch, to the next run, such as <c>90s</c>. The
+    /// first run is due immediately, or at <see cref="Start"/>. It cannot be combined with other rules, excluded dates,
+    /// jitter, or the policies for overlapping and missed runs. Default: none.
+    /// </summary>
+    public string? FixedDelay
+    {
+        get => Proto.FixedDelay.OrNull();
+        init => Proto.FixedDelay = value ?? "";
+    }
+
+    /// <summary>
     /// Local dates to skip: a single date such as <c>2026-12-24</c>, or an inclusive range of two dates separated by a
     /// slash. Default: none.
     /// </summary>
@@ -117,9 +128,13 @@ public sealed record ScheduleTimes
     /// <param name="phase">The point in time that the intervals count from. Default: 1970-01-01T00:00Z.</param>
     public static ScheduleTimes Elapsed(TimeSpan interval, DateTimeOffset? phase = null) => new()
     {
-        Every = [string.Create(CultureInfo.InvariantCulture, $"{interval.Ticks / TimeSpan.TicksPerMillisecond}ms")],
+        Every = [TextOf(interval)],
         Phase = phase,
     };
+
+    /// <summary>Runs a fixed time after the previous run has finished. See <see cref="FixedDelay"/>.</summary>
+    /// <param name="delay">The delay in whole milliseconds, at least 1 ms.</param>
+    public static ScheduleTimes WithFixedDelay(TimeSpan delay) => new() { FixedDelay = TextOf(delay) };
 
     /// <summary>Runs every day.</summary>
     /// <param name="at">The local time, in whole seconds.</param>
@@ -148,6 +163,9 @@ public sealed record ScheduleTimes
         Proto = message,
         TimeZone = message.TimeZone.OrNull() ?? "UTC",
     };
+
+    private static string TextOf(TimeSpan span) =>
+        string.Create(CultureInfo.InvariantCulture, $"{span.Ticks / TimeSpan.TicksPerMillisecond}ms");
 
     private static ScheduleTimes Pattern(TimeOnly at, string days, string zone) => new()
     {

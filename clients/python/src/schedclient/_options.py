@@ -91,6 +91,7 @@ class ScheduleOptions(TypedDict, total=False):
     cron: str | Sequence[str]
     every: Duration | Sequence[Duration]
     every_days: DayInterval
+    fixed_delay: Duration
     rrule: str | Sequence[str]
     at: datetime | str | Sequence[datetime | str]
     time_zone: str

@@ -103,7 +103,8 @@ internal static class HostingEntryPoints
     /// </summary>
     public static EntryPoint<ScheduleRequest> Schedules { get; } = new(
         "Hosting: declared schedule",
-        option => option.IsIn(["times", "policy.late_after", .. OfAttribute.Select(static path => $"job.{path}")]),
+        option => option.IsIn(["times", "policy.late_after", .. OfAttribute.Select(static path => $"job.{path}")])
+            && !option.IsIn(ScheduleOptionCases.FixedDelay),
         async (OptionFixture context, OptionCase<ScheduleRequest>[] rows) =>
         {
             var all = rows.Aggregate(rows[0].ToPlain(), static (schedule, option) => option.Set!(schedule));

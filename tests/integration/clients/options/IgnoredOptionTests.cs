@@ -51,6 +51,7 @@ public sealed class IgnoredOptionTests(OneNode node) : IAsyncLifetime
     [Theory]
     [InlineData("--url https://a.test/", "--type t")]
     [InlineData("--ping", "--type t")]
+    [InlineData("--fixed-delay 1h", "--every 8h")]
     [InlineData("--ping", "--queue q")]
     [InlineData("--ping", "--url https://a.test/")]
     public async Task A_flag_that_another_flag_would_override_is_rejected(string flag, string other)
@@ -59,6 +60,20 @@ public sealed class IgnoredOptionTests(OneNode node) : IAsyncLifetime
             () => SchedctlAsync($"schedule put s --every 9h {flag} {other}"));
 
         MessageAssert.Has(error.Message, flag.Split(' ')[0], other.Split(' ')[0]);
+    }
+
+    [Theory]
+    [InlineData("put", " --type t")]
+    [InlineData("update", "")]
+    public async Task A_schedule_switches_between_cron_and_a_fixed_delay(string verb, string type)
+    {
+        await SchedctlAsync("schedule put s --cron @yearly --type t");
+
+        await SchedctlAsync($"schedule {verb} s --fixed-delay 9h{type}");
+        Assert.Equal(new() { TimeZone = "UTC", FixedDelay = "9h" }, (await _context.ReadScheduleAsync("s")).Times);
+
+        await SchedctlAsync($"schedule {verb} s --cron @yearly{type}");
+        Assert.Equal(new() { TimeZone = "UTC", Cron = { "@yearly" } }, (await _context.ReadScheduleAsync("s")).Times);
     }
 
     [Fact]

@@ -34,15 +34,17 @@ internal static class ScheduleEntryPoints
         Update("HTTP: update_mask", InJson, (context, option) =>
         {
             var schedule = option.ToSchedule();
-            schedule["update_mask"] = option.IsInvalid
-                ? "job,policy"
+            schedule["update_mask"] = option.IsInvalid ? "job,policy"
+                : option.IsIn(ScheduleOptionCases.FixedDelay) ? "times.cron,times.fixed_delay"
                 : string.Join('.', option.Path.Split('.').Take(2));
             return PostAsync(context, schedule);
         }, "name"),
 
         Create("schedctl: schedule put", InFlags, (context, option) => context.SchedctlAsync(
             ["schedule", "put", option.Path,
-                .. option.FlagsWith(("--type", "t"), ("--cron", ScheduleOptionCases.Cron))]),
+                .. option.IsIn(ScheduleOptionCases.FixedDelay)
+                    ? option.FlagsWith(("--type", "t"))
+                    : option.FlagsWith(("--type", "t"), ("--cron", ScheduleOptionCases.Cron))]),
             OnlyInFiles),
         Update("schedctl: schedule update", InFlags, (context, option) =>
             context.SchedctlAsync(["schedule", "update", option.Path, .. option.FlagsWith()]), OnlyInFiles),

@@ -10,6 +10,9 @@ internal static class ScheduleOptionCases
 {
     public const string Cron = "0 3 1 1 *";
 
+    /// <summary>The path of the only rule that replaces the plain schedule's cron pattern.</summary>
+    public const string FixedDelay = "times.fixed_delay";
+
     private const string EveryDays = """{"every_days": {"days": 2, "at": "09:00", "anchor": "2030-01-02"}}""";
 
     public static ScheduleRow[] All { get; } =
@@ -34,6 +37,8 @@ internal static class ScheduleOptionCases
             times => times with { RRule = ["FREQ=DAILY;BYHOUR=7"] }),
         Times("at", """{"at": "2040-06-01T10:00:30"}""", "--at 2040-06-01T10:00:30",
             times => times with { At = ["2040-06-01T10:00:30"] }),
+        Times("fixed_delay", """{"cron": [], "fixed_delay": "90h"}""", "--fixed-delay 90h",
+            times => times with { Cron = [], FixedDelay = "90h" }),
         Times("exclude", """{"exclude": "2040-12-24"}""", "--exclude 2040-12-24",
             times => times with { Exclude = ["2040-12-24"] }),
         Times("dst_gap", """{"dst_gap": "SKIP"}""", null, times => times with { DstGap = DstGapPolicy.Skip }),

@@ -44,6 +44,21 @@ public sealed class QuartzMigrationTests
     }
 
     [Fact]
+    public async Task An_interval_from_completion_becomes_a_fixed_delay_that_keeps_its_next_fire_time()
+    {
+        await using var rig = await MigrationFixture.StartAsync();
+        var next = MigrationFixture.Now.AddMinutes(7);
+        await AddAsync<ExclusiveJob>(rig, Trigger("a").StartAt(next).WithSimpleSchedule(static simple =>
+            simple.WithInterval(TimeSpan.FromMinutes(1)).RepeatForever().MeasureIntervalFromCompletion(true)));
+
+        Assert.Equal(1, await (await rig.NewQuartzMigrationAsync()).RunAsync(Cancelled));
+
+        Assert.Equal(
+            ScheduleTimes.WithFixedDelay(TimeSpan.FromMinutes(1)) with { Start = next },
+            (await rig.SchedulesAsync())["quartz:DEFAULT.a"].Times);
+    }
+
+    [Fact]
     public async Task A_single_firing_that_must_not_be_late_gets_a_start_deadline()
     {
         await using var rig = await MigrationFixture.StartAsync();

@@ -69,6 +69,9 @@ public sealed class ExportTests
           - name: plain
             every: 5m
             job: {type: t}
+          - name: delayed
+            fixed_delay: 5m
+            job: {type: t}
         """;
 
     private readonly FakeScheduleStore _store = new();
@@ -82,7 +85,7 @@ public sealed class ExportTests
         var applied = await RunAsync("apply --file - --prune -o json", exported);
 
         var changes = applied.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal(3, changes.Length);
+        Assert.Equal(4, changes.Length);
         Assert.All(changes, change => Assert.Contains("\"result\":\"unchanged\"", change, StringComparison.Ordinal));
 
         // The sample covers every field except "paused", which depends on the current state.

@@ -13,6 +13,7 @@ public sealed class RecurrenceTextTests
     [InlineData("0 2 * * 1-6")]
     [InlineData("@daily")]
     [InlineData("every 15m")]
+    [InlineData("delay 15m")]
     [InlineData("every 36 hours")]
     [InlineData("every 3 days at 09:00, 17:00")]
     [InlineData("every 14 days at 17:00 from 2026-12-29")]
@@ -29,6 +30,17 @@ public sealed class RecurrenceTextTests
     [InlineData("every full moon")]
     public void Unrecognized_text_is_treated_as_a_cron_pattern(string text) =>
         Assert.Equal([text], RecurrenceText.Change(new ScheduleTimes(), text).Cron);
+
+    [Fact]
+    public void A_fixed_delay_replaces_other_rules_and_is_replaced_by_them()
+    {
+        var times = new ScheduleTimes { Every = ["1h"], Phase = DateTimeOffset.UnixEpoch };
+
+        var delayed = RecurrenceText.Change(times, "delay 5m");
+
+        Assert.Equal(new ScheduleTimes { FixedDelay = "5m" }, delayed);
+        Assert.Equal(new ScheduleTimes { Cron = ["@daily"] }, RecurrenceText.Change(delayed, "@daily"));
+    }
 
     [Fact]
     public void Changing_the_rule_keeps_the_zone_and_excluded_dates()

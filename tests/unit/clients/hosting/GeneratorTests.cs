@@ -105,6 +105,9 @@ public sealed class GeneratorTests
         "'One'|'Two'|'OrderPlaced'")]
     [InlineData($"[Cron(\"0 25 * * *\")] class Job : IJob {{ {Run} }}", "SCHED002", "3|'25'")]
     [InlineData($"[Cron(\"0 0 30 2 *\")] class Job : IJob {{ {Run} }}", "SCHED002", "")]
+    [InlineData($"[FixedDelay(\"1d\")] class Job : IJob {{ {Run} }}", "SCHED002", "24h")]
+    [InlineData($"[FixedDelay(\"1m\"), Cron(\"@daily\")] class Job : IJob {{ {Run} }}", "SCHED002", "[Cron]")]
+    [InlineData("[FixedDelay(\"1m\")] class Job;", "SCHED005", "[FixedDelay]")]
     [InlineData($"[Cron(\"@daily\", \"berlin\")] class Job : IJob {{ {Run} }}", "SCHED002", "Europe/Berlin")]
     [InlineData(
         $"[Cron(\"@daily\", \"Romance Standard Time\")] class Job : IJob {{ {Run} }}", "SCHED002", "Europe/Paris")]

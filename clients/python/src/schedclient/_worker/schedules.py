@@ -37,7 +37,7 @@ QUIET_PASSES = 3
 
 MAX_MARKS = 1_000
 
-_TIMES = ("cron", "every", "every_days", "rrule", "at")
+_TIMES = ("cron", "every", "every_days", "rrule", "at", "fixed_delay")
 
 
 def declare_schedule(core: Core, name: str, job: PreparedJob[Any] | str, options: Mapping[str, Any]) -> None:
