@@ -59,6 +59,9 @@ public sealed record EverySpec(string Duration, long PhaseMs = 0) : TimeSpec;
 /// <param name="Duration">The delay, such as <c>90m</c> or <c>PT1H30M</c>.</param>
 public sealed record FixedDelaySpec(string Duration) : TimeSpec;
 
+/// <summary>No times at all: the schedule runs only when it is triggered.</summary>
+public sealed record ManualSpec : TimeSpec;
+
 /// <summary>Every n calendar days, at given local times.</summary>
 /// <param name="Days">The interval in days, at least 1.</param>
 /// <param name="Times">Local times of day, such as <c>09:00</c>.</param>

@@ -43,6 +43,7 @@ internal static class SpecReader
                 CronPattern.Parse(cron.Pattern, new HashKey(definition.Namespace, definition.Name)), definition, zone),
             EverySpec every => new IntervalTimes(DurationText.ParseMs(every.Duration), every.PhaseMs, zone),
             FixedDelaySpec delay => new FixedDelayTimes(DurationText.ParseMs(delay.Duration), zone),
+            ManualSpec => Zoned(new ListedTimes([]), definition, zone),
             DaysSpec days => Zoned(Read(days), definition, zone),
             RRuleSpec rule => Zoned(RRuleTimes.Parse(rule.Text, budget), definition, zone, GapPolicy.Shift),
             AtSpec at => ReadAt(at.Text, definition, zone),

@@ -54,6 +54,13 @@ public static class ContentHash
     public static ulong OfBatchJob(string type, string queue) =>
         (Hash(System.Text.Encoding.UTF8.GetBytes($"{type}\0{queue}")) & ~0xFUL) | Version;
 
+    /// <summary>
+    /// Hashes a triggered run by its payload override alone, so that a retry is a duplicate even if the schedule has
+    /// changed in between.
+    /// </summary>
+    /// <param name="payload">Null if the run has the schedule's payload.</param>
+    public static ulong OfTrigger(byte[]? payload) => (payload is null ? 0 : Hash(payload) & ~0xFUL) | Version;
+
     /// <summary>Hashes a schedule: its job, policy and times.</summary>
     public static ulong Of(in ScheduleSpec schedule, string queue)
     {

@@ -61,6 +61,7 @@ internal sealed class NextRunChecker(
             parts.Where(static part => part.Warning).Select(static part => $" But{Lower(part.Message)}"));
         var when = nextMs is { } dueMs
             ? _times.At(localTimeOf(dueMs))
+            : schedule.Spec.Times.Manual ? "when it is triggered"
             : $"{schedule.Spec.Times.FixedDelay} after the active run has finished";
         return $"Yes, {when}.{takes}{concerns}";
     }
@@ -78,7 +79,7 @@ internal sealed class NextRunChecker(
                 "The schedule", schedule.PauseNote,
                 ShellCommand.For(schedule.Spec.Name, schedule.Namespace, "schedule resume")),
             ScheduleState.Completed => No("The schedule has no further runs."),
-            _ when FollowsActiveRun => Yes("The schedule is active."),
+            _ when FollowsActiveRun || schedule.Spec.Times.Manual => Yes("The schedule is active."),
             _ when nextMs is null && view.Runs.Count + view.Waiting > 0 => No("This is the schedule's last run."),
             _ when nextMs is null => No("The cluster is still computing the next fire time."),
             _ => Yes("The schedule is active."),
@@ -146,6 +147,11 @@ internal sealed class NextRunChecker(
         }
 
         var earlier = $"An earlier run {Describe(in run)}";
+        if (schedule.Spec.Times.Manual)
+        {
+            return Concern($"{earlier}, and triggers are rejected until it finishes.");
+        }
+
         if (view.HasFixedDelay)
         {
             return Yes($"{earlier}. The delay starts when it finishes.");

@@ -1,8 +1,10 @@
+using System.Buffers;
 using System.Text;
 using Grpc.Core;
 using Sched.Engine;
 using Sched.Server.Jobs;
 using Sched.V1;
+using Sched.Wire.Format;
 using static Sched.Server.Requests.ApiErrors;
 
 namespace Sched.Server.Schedules;
@@ -25,15 +27,14 @@ internal sealed partial class ScheduleEndpoint
         ThrowIf(await _guard.ValidateAsync(Caller.Of(context), space, request.Name, runs: true));
         var (_, revision, queue) = await _lookup.FindAsync(space, request.Name);
         var id = $"{request.Name}/trigger-{request.OperationId}";
+        var payload = request.HasPayload ? request.Payload.ToByteArray() : null;
         var job = new NewJob
         {
             Id = Encoding.UTF8.GetBytes(id),
-
-            // A constant hash, so that a retry is deduplicated even if the schedule changed in between.
-            ContentHash = 1,
+            ContentHash = ContentHash.OfTrigger(payload),
             DueIsDelay = true,
             Schedule = Encoding.UTF8.GetBytes(request.Name),
-            Spec = revision.Spec,
+            Spec = payload is null ? revision.Spec : WithPayload(revision.Spec, payload, Caller.Of(context), space),
         };
         ThrowIf((await _jobs.RejectionsAsync(space, [job], context.CancellationToken))[0]);
         var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, new SubmitJobs(space, [queue], [job]));
@@ -57,6 +58,20 @@ internal sealed partial class ScheduleEndpoint
             DueAt = Times.ToTimestamp(epoch, dueMs),
             Revision = applied.Index,
         };
+    }
+
+    // Whoever chooses the payload submits a job, and needs the roles for that.
+    private static Engine.JobSpec WithPayload(Engine.JobSpec job, byte[] payload, Caller caller, string space)
+    {
+        var body = JobBody.Read(job.Body);
+        var bytes = JobRequests.PayloadsOf(JobMapper.SpecOf(job, "")) - body.Payload.Length + payload.Length;
+        ThrowIf(!caller.Principal.May(Role.Submit, space)
+            ? AuthErrors.PermissionDenied(caller.Principal, Role.Submit, space)
+            : caller.RunError(ShellJobDetector.Has(job), space)
+                ?? (bytes > Limits.PayloadBytesMax ? PayloadTooLarge("payload", bytes) : null));
+        var output = new ArrayBufferWriter<byte>();
+        (body with { Payload = payload }).Write(output);
+        return job with { Body = output.WrittenMemory };
     }
 
     private async Task<BackfillScheduleResponse> BackfillAsync(

@@ -31,7 +31,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
             Namespace = space,
             Spec = Complete(definition, in revision, queue),
             Etag = ScheduleRequests.EtagOf(view.Revision),
-            State = StateOf(view),
+            State = StateOf(view, definition.Times.Manual),
             PauseNote = view.Note,
             Description = words,
             Waiting = view.Waiting,
@@ -145,9 +145,10 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
         LongestRun = day.LongestMs == 0 ? null : Times.ToDuration(day.LongestMs),
     };
 
-    private static ScheduleState StateOf(ScheduleView view) =>
+    private static ScheduleState StateOf(ScheduleView view, bool isManual) =>
         view.IsPaused ? ScheduleState.Paused
-        : view is { IsExhausted: true, Armed.Count: 0, Waiting: 0, Runs.Count: 0 } ? ScheduleState.Completed
+        : !isManual && view is { IsExhausted: true, Armed.Count: 0, Waiting: 0, Runs.Count: 0 }
+            ? ScheduleState.Completed
         : ScheduleState.Active;
 
     private UpcomingOccurrence Of(in Explanation row, IReadOnlyList<PlannedOccurrence> armed)

@@ -80,7 +80,7 @@ internal sealed class ScheduleRequests(
             | FieldValidator.Map($"{field}.labels", schedule.Labels)
             | FieldValidator.Note($"{field}.runbook", schedule.Runbook)
             | RulesError($"{field}.policy", schedule.Policy)
-            | FixedDelayValidator.ErrorOf(field, schedule)
+            | UnusedOptionValidator.ErrorOf(field, schedule)
             | _times.ErrorOf($"{field}.times", schedule)
             | JobError($"{field}.job", schedule.Job, schedule.Times?.TimeZone ?? "", out spec);
         if (error is null)
@@ -120,10 +120,10 @@ internal sealed class ScheduleRequests(
             MovesOccurrences = revision.Template.Rules.MovesOccurrences,
         };
         var original = ScheduleSpec.Parser.ParseFrom(revision.Template.Definition.Span);
-        if (revision.Template.Rules.HasFixedDelay)
+        if (original.Times is { FixedDelay.Length: > 0 } or { Manual: true })
         {
             throw ApiErrors.InvalidField(
-                "name", "the schedule has a fixed delay, so it has no past fire times. Trigger it instead.")
+                "name", "the schedule has no fixed times, so it has no past occurrences. Trigger it instead.")
                 .ToException();
         }
 

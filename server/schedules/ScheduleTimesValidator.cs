@@ -38,7 +38,7 @@ internal sealed class ScheduleTimesValidator(
     {
         if (schedule.Times is not { } times)
         {
-            return ApiErrors.InvalidField(field, "it is missing. Specify when the schedule fires.");
+            return ApiErrors.InvalidField(field, "it is missing. Specify when the schedule fires, or set manual.");
         }
 
         if (times.CalculateSize() > TimesBytesMax)
@@ -96,7 +96,7 @@ internal sealed class ScheduleTimesValidator(
         {
             var calendar = times.Calendar.Length == 0 ? null : calendarOf(times.Calendar);
             var compiled = ScheduleTimesReader.Read(times, owner, zones, _budget, calendar);
-            return !compiled.TryNext(-1, out _)
+            return !times.Manual && !compiled.TryNext(-1, out _)
                 ? ApiErrors.NeverFires(
                     field, "nothing between 1970 and 2199 matches. Check start, end, exclusions and the calendar.")
                 : compiled.FindCloser(intervalMsMin) is { } gapMs ? TooOften(field, gapMs)

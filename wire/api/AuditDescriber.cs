@@ -37,6 +37,7 @@ public static class AuditDescriber
             AuditAction.PauseSchedule => $"paused the schedule {path}",
             AuditAction.ResumeSchedule => $"resumed the schedule {path}",
             AuditAction.DeleteSchedule => $"deleted the schedule {path}",
+            AuditAction.TriggerSchedule => $"triggered {Jobs(change)}{Settings(change)}",
             AuditAction.PutCalendar => $"saved the calendar {path}",
             AuditAction.DeleteCalendar => $"deleted the calendar {path}",
             AuditAction.CreateToken => $"created a token for {name}",

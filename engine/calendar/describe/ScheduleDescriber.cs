@@ -32,7 +32,7 @@ public static class ScheduleDescriber
 
     private static bool HasLocalTime(TimeSpec spec) => spec switch
     {
-        EverySpec or FixedDelaySpec => false,
+        EverySpec or FixedDelaySpec or ManualSpec => false,
         AtSpec at => !ClockText.TryParseInstantMs(at.Text, out _),
         _ => true,
     };
@@ -46,6 +46,7 @@ public static class ScheduleDescriber
         CronSpec cron => Of(CronParser.Parse(cron.Pattern, in key)) ?? cron.Pattern,
         EverySpec every => Of(every),
         FixedDelaySpec delay => $"{delay.Duration} after the previous run has finished",
+        ManualSpec => "only when triggered",
         DaysSpec days => Of(days),
         RRuleSpec rule => rule.Text,
         _ => throw new ArgumentException($"{spec.GetType().Name} is not supported.", nameof(spec)),

@@ -109,6 +109,12 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
         ResumeCluster => new AuditRow(AuditAction.ResumeCluster, "", []),
         RecordAuditEvent note => new AuditRow(note.Action, "", [note.Name]),
 
+        SubmitJobs { Jobs: [{ Schedule.IsEmpty: false } run] } submit =>
+            OfJobs(AuditAction.TriggerSchedule, submit.Namespace, [new JobRef(run.Id)], result) with
+            {
+                After = run.ContentHash == ContentHash.OfTrigger(null) ? [] : [new("payload", "overridden")],
+            },
+
         // Schedule changes are recorded in the ChangeLog instead.
         PutSchedules or ChangeSchedules => null,
 

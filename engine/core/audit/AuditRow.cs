@@ -80,6 +80,7 @@ public enum AuditAction : byte
     AcceptBatch = 36,
     PutCalendar = 37,
     DeleteCalendar = 38,
+    TriggerSchedule = 39,
 }
 
 /// <summary>Records an audit event for a change outside the engine, such as a membership change.</summary>

@@ -58,7 +58,9 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
                 : (command.GetType().Name, ids);
             Add(new Row(action, caller, string.Join(' ', names.Take(3)), ids.Length, state.SteadyMs)
             {
-                Target = (command as MoveJobs)?.Queue ?? "",
+                Target = command is SubmitJobs { Jobs: [var run] } && run.ContentHash != ContentHash.OfTrigger(null)
+                    ? "override"
+                    : (command as MoveJobs)?.Queue ?? "",
                 Namespace = NamespaceOf(command),
                 IsOfLogin = command is CreateToken { OpenedBy: not null }
                     || (command is RevokeTokens revoke && revoke.Name == caller.Split(" (")[0]),
@@ -137,6 +139,7 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
         {
             CancelJobs { IsByOwner: true } or RescheduleJobs { IsByOwner: true } => [],
             CancelByKey { Owner: 0 } => [.. result.Items.Select(static job => new JobRef(JobIds.TextFromSeq(job.Seq)))],
+            SubmitJobs { Jobs: [{ Schedule.IsEmpty: false } run] } => [new JobRef(run.Id)],
             CancelJobs cancel => cancel.Jobs,
             RequeueJobs requeue => requeue.Jobs,
             RescheduleJobs change => change.Jobs,
@@ -158,6 +161,7 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
 
     private static string NamespaceOf(Command command) => command switch
     {
+        SubmitJobs submit => submit.Namespace,
         CancelJobs cancel => cancel.Namespace,
         CancelByKey cancel => cancel.Namespace,
         RequeueJobs requeue => requeue.Namespace,
