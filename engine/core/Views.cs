@@ -58,6 +58,11 @@ public readonly record struct QueueView(
     /// </summary>
     public long AgingMs { get; init; }
 
+    public KeyOrdering Ordering { get; init; }
+
+    /// <summary>The number of keys that a dead or unknown job blocks.</summary>
+    public int BlockedKeys { get; init; }
+
     public bool IsPaused { get; init; }
 
     /// <summary>A human-readable reason for the pause.</summary>

@@ -403,8 +403,15 @@ internal sealed class JobLookup(Replica node)
         message.LastAttemptAt = Times.ToTimestamp(messages.EpochUnixMs, triedUntilMs);
         (message.Worker, message.WorkerVersion) = await FindWorkerAsync(
             node, run.State == RunState.Leased ? run.Session : 0);
+        var hold = run.State == RunState.Ready
+            ? node.Host.Read(engine => engine.Queues.HoldOf(job.Seq, run.Queue))
+            : default;
+        message.Behind = hold.Head > 0 ? await IdAsync(hold.Head) : "";
         message.WaitReason = run.WaitReason > 0
             ? $"It is waiting for {NameOf(await IdAsync(run.WaitReason))}, which has the same unique key, to finish."
+            : hold.Kind == BlockReason.KeyBlocked
+                ? $"Its key is blocked by {NameOf(message.Behind)}, which is dead or unknown. Requeue or cancel it."
+            : hold.Kind == BlockReason.KeyOrder ? $"It is behind {NameOf(message.Behind)}, which has the same key."
             : _reason.Of(message, job.Seq, in run, rules, messages.EpochUnixMs);
         message.Progress = JobMapper.Of(node.Runtime.ProgressOf(run.Session, run.Token), messages.EpochUnixMs);
         return message;

@@ -201,6 +201,8 @@ internal sealed class KeyBacklogReader(Replica node)
         BlockReason.QueueRate => BacklogLimit.QueueRate,
         BlockReason.MaxConcurrencyPerKey => BacklogLimit.KeyConcurrency,
         BlockReason.KeyRate => BacklogLimit.KeyRate,
+        BlockReason.KeyOrder => BacklogLimit.KeyOrder,
+        BlockReason.KeyBlocked => BacklogLimit.KeyBlocked,
         _ => BacklogLimit.Unspecified,
     };
 

@@ -48,6 +48,10 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
                 | PolicyValidator.QueueLimits("limits", request.Limits)
                 | PolicyValidator.History("retention", request.Retention)
                 | PolicyValidator.Aging("aging", request.Aging)
+                | PolicyValidator.Known("ordering", request.Ordering)
+                | (request is { Set.Length: > 0, Ordering: not Ordering.Unspecified }
+                    ? InvalidField("ordering", "it cannot be combined with set. An operator must set it.")
+                    : null)
                 | (request.Set.Length == 0 ? null : FieldValidator.Name("set", request.Set))
                 | (request is { Set.Length: > 0, ResetDeclaredLimits: true }
                     ? InvalidField("reset_declared_limits", "it cannot be combined with set. Omit one of them.")
@@ -65,6 +69,7 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
                 Limits = PolicyMapper.LimitsOf(request.Limits),
                 History = PolicyMapper.HistoryOf(request.Retention),
                 AgingMs = request.Aging is null ? 0 : Times.CeilingMs(request.Aging),
+                Ordering = (KeyOrdering)Math.Max(0, (int)request.Ordering - 1),
                 Application = Principal.MarkOf(request.Set),
                 ResetsDeclared = request.ResetDeclaredLimits,
             };

@@ -143,6 +143,8 @@ internal sealed class QueueScan(Replica node)
             Limits = PolicyMapper.ToMessage(queue.Limits),
             DeclaredLimits = PolicyMapper.ToMessage(queue.DeclaredLimits),
             Retention = PolicyMapper.ToMessage(queue.History),
+            Ordering = queue.Ordering == KeyOrdering.None ? Ordering.Unspecified : (Ordering)(queue.Ordering + 1),
+            BlockedKeys = queue.BlockedKeys,
             Aging = queue.AgingMs == 0 ? null : Times.ToDuration(queue.AgingMs),
             TypicalDuration = DrainRateEstimate.ToDuration(stats.UsualRunUs),
             OldestReady = StatsMapper.TimeOf(epochUnixMs, state.OldestReadyMs),

@@ -411,6 +411,7 @@ internal static class ApiErrors
         ResultCode.ScheduleBusy => ScheduleBusy(what),
         ResultCode.CalendarNotFound => CalendarNotFound(what),
         ResultCode.TooManyCalendars => TooManyCalendars(what),
+        ResultCode.OrderingInUse => OrderingInUse(what),
         ResultCode.ScheduleNotFound => new(StatusCode.NotFound, ErrorReason.ScheduleNotFound,
             $"There is no schedule '{what}' in this namespace.", ("schedule", what)),
         ResultCode.RevisionConflict => new(StatusCode.Aborted, ErrorReason.EtagMismatch,
@@ -439,6 +440,11 @@ internal static class ApiErrors
         ResultCode.TooManyBatches => TooManyBatches(),
         ResultCode.BatchFull => BatchFull(what),
         ResultCode.OutOfBounds => InvalidField("request", $"a number or length in '{what}' is out of bounds."),
+        _ => OfCluster(code, what),
+    };
+
+    private static ApiError OfCluster(ResultCode code, string what) => code switch
+    {
         ResultCode.WrongEra => NoLeader(),
         ResultCode.ClusterPaused => ClusterPaused(),
         ResultCode.NotEmpty => NotEmpty(what, "", new Deletion(), isForced: false),
@@ -458,6 +464,12 @@ internal static class ApiErrors
         $"Job '{id}' belongs to a schedule with a fixed delay, and another of its runs is active. Wait for that run to "
             + "finish, or cancel it.",
         ("id", id));
+
+    private static ApiError OrderingInUse(string queue) => new(
+        StatusCode.FailedPrecondition, ErrorReason.InvalidState,
+        $"Queue '{queue}' cannot change its ordering while it has unfinished jobs or blocked keys. Keep its ordering, "
+        + "wait until it is empty, or use a new queue.",
+        ("queue", queue));
 
     /// <summary>The job exists, but its state does not allow the requested change.</summary>
     public static ApiError InvalidState(string id, RunState state)

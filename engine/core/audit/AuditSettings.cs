@@ -69,6 +69,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
             new("retention", Span(queue.History.SucceededHours * RetentionPolicy.HourMs)),
             new("failed_retention", Span(queue.History.FailedHours * RetentionPolicy.HourMs)),
             new("aging", Span(queue.AgingMs)),
+            new("ordering", queue.Ordering == KeyOrdering.None ? "" : Word(queue.Ordering)),
         ];
     }
 

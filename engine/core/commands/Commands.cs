@@ -57,6 +57,8 @@ public sealed record PutQueue(string Namespace, string Name, RunPolicy Defaults)
     /// <summary>See <see cref="QueueView.AgingMs"/>.</summary>
     public long AgingMs { get; init; }
 
+    public KeyOrdering Ordering { get; init; }
+
     /// <summary>
     /// The ID of the application that sent the command; 0 for an operator. An application changes only the
     /// limits, and cannot override a limit set by an operator or another application.

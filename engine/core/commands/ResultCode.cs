@@ -160,4 +160,7 @@ public enum ResultCode : byte
     CalendarInUse = 56,
 
     TooManyCalendars = 57,
+
+    /// <summary>The queue cannot change its ordering, because it has unfinished jobs or blocked keys.</summary>
+    OrderingInUse = 58,
 }

@@ -6,6 +6,11 @@ namespace Sched.Engine;
 /// </summary>
 public static class RetentionRules
 {
+    /// <summary>
+    /// The <see cref="OutcomeRecord.KeptHours"/> of a run that blocks an ordered key. Its outcome never expires.
+    /// </summary>
+    public const int ExemptHours = ushort.MaxValue;
+
     /// <summary>Whether a run's outcome is still retained.</summary>
     /// <param name="outcome">The run's outcome.</param>
     /// <param name="steadyMs">The current time, on <see cref="ClockQueries.SteadyMs"/>.</param>
@@ -18,7 +23,8 @@ public static class RetentionRules
             return false;
         }
 
-        var isAboveFloors = outcome.NumberInQueue > floorInQueue && outcome.NumberInCluster > floorInCluster;
+        var isAboveFloors = (outcome.NumberInQueue > floorInQueue && outcome.NumberInCluster > floorInCluster)
+            || outcome.KeptHours == ExemptHours;
         return isAboveFloors || steadyMs < outcome.ExpiresMs - (outcome.KeptHours * RetentionPolicy.HourMs)
             + Limits.HistoryKeptMsMin;
     }

@@ -191,6 +191,8 @@ internal sealed partial class RunHistory
             NumberInQueue = run.NumberInQueue,
             NumberInCluster = run.NumberInCluster,
         };
-        return !RetentionRules.Holds(in end, entry.SteadyMs, queue.Look.OutcomeFloor, OutcomeFloor);
+        return hours == RetentionRules.ExemptHours
+            ? _replacedEnds[run.NumberInCluster]
+            : !RetentionRules.Holds(in end, entry.SteadyMs, queue.Look.OutcomeFloor, OutcomeFloor);
     }
 }

@@ -36,7 +36,8 @@ internal sealed partial class RunHistory(
     /// The minimum number of hours to retain the outcome if the run succeeded. It is capped at the queue's retention
     /// for failed runs.
     /// </param>
-    public long WriteEnd(OutcomeRecord end, long previous, int successHours)
+    /// <param name="isExempt">Whether to retain the outcome until another outcome replaces it.</param>
+    public long WriteEnd(OutcomeRecord end, long previous, int successHours, bool isExempt)
     {
         Invariant.Holds(end.Seq > 0);
         Invariant.Holds(end.State > RunState.Leased);
@@ -55,7 +56,7 @@ internal sealed partial class RunHistory(
                 : end.State != RunState.Succeeded ? hours
                 : Math.Max(hours, Math.Min(successHours, queue.History.HoursOf(RunState.Dead))),
         };
-        Write(queue, end);
+        Write(queue, isExempt ? end with { KeptHours = RetentionRules.ExemptHours } : end);
         batches.NoteEnd(end.Seq, end.State, entry.SteadyMs + (end.KeptHours * RetentionPolicy.HourMs));
         ListEnd(in end, previous);
         return LastOutcome;
@@ -176,7 +177,9 @@ internal sealed partial class RunHistory(
         end = end with
         {
             FinishedMs = entry.ClockMs,
-            ExpiresMs = entry.SteadyMs + (end.KeptHours * RetentionPolicy.HourMs),
+            ExpiresMs = end.KeptHours == RetentionRules.ExemptHours
+                ? long.MaxValue
+                : entry.SteadyMs + (end.KeptHours * RetentionPolicy.HourMs),
             NumberInCluster = LastOutcome,
             NumberInQueue = queue.LastOutcome,
         };

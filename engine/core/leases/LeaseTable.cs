@@ -63,6 +63,7 @@ internal sealed partial class LeaseTable(
         session.Leased++;
         session.LeasedBytes += 1L << row.SizeClass;
         var key = ready.KeyOf(queue, in row);
+        ready.NoteStart(row.Seq);
         ready.Charge(queue, key);
         ready.Leave(queue, key);
         return new LeasedRun(row.Seq, row.Attempts, ticket.Due, entry.ClockMs, row.SizeClass, IsCancelling: false)

@@ -42,7 +42,7 @@ internal sealed class QueueCommands(
         }
 
         if (!CommandBounds.Hold(put.Defaults) || !CommandBounds.Hold(put.Limits) || !CommandBounds.Hold(put.History)
-            || put.AgingMs is < 0 or > Limits.AgingMsMax)
+            || put.AgingMs is < 0 or > Limits.AgingMsMax || !Enum.IsDefined(put.Ordering))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
@@ -64,10 +64,17 @@ internal sealed class QueueCommands(
             return Result.Of(Declare(queue, put.Application, put.Limits));
         }
 
+        var isSwitched = (put.Ordering == KeyOrdering.None) != (queue.Ordering == KeyOrdering.None);
+        if ((put.Ordering != queue.Ordering && queue.BlockedKeys > 0)
+            || (isSwitched && queue.Scheduled + queue.Ready + queue.Leased > 0))
+        {
+            return Result.Of(ResultCode.OrderingInUse);
+        }
+
         // Every limit in an operator's command becomes the operator's, even if its value does not change.
         queue.Declared = put.ResetsDeclared ? LimitKinds.None : queue.Declared & ~put.Limits.Kinds;
         queue.Defaults = put.Defaults with { Delivery = Delivery.AtLeastOnce };
-        queue.AgingMs = put.AgingMs;
+        (queue.AgingMs, queue.Ordering) = (put.AgingMs, put.Ordering);
         queues.SetHistory(queue, put.History);
         ready.SetLimits(queue, put.Limits.With(queue.Declared, queue.Limits));
         return Result.Of(ResultCode.Done);
@@ -112,7 +119,8 @@ internal sealed class QueueCommands(
 
         var hasBatches = batches.Index.CountUnfinished(space.Number) > 0 || batches.Index.IsOwing(space.Number);
         if (space.LiveJobs + space.FollowUps > 0 || space.Schedules > 0 || space.Sessions > 0
-            || (hasBatches && !delete.EndsBatches) || space.Name == JobEngine.DefaultNamespace)
+            || (hasBatches && !delete.EndsBatches) || space.Name == JobEngine.DefaultNamespace
+            || space.Queues.Values.Any(queue => queues[queue].Look.BlockedKeys > 0))
         {
             return Result.Of(ResultCode.NotEmpty);
         }
@@ -147,7 +155,7 @@ internal sealed class QueueCommands(
 
     private ResultCode Delete(QueueState queue)
     {
-        if (queue.Scheduled + queue.Ready + queue.Leased + queue.FollowUps > 0
+        if (queue.Scheduled + queue.Ready + queue.Leased + queue.FollowUps + queue.BlockedKeys > 0
             || queue.Schedules > 0 || queue.Sessions > 0)
         {
             return ResultCode.NotEmpty;

@@ -34,6 +34,7 @@ internal struct QueueRow : IRow
     public int Sessions;
     public int Schedules;
     public int FollowUps;
+    public int BlockedKeys;
     public long KeptMs;
     public int FirstPassed;
     public PriorityBands Bands;
@@ -69,6 +70,7 @@ internal struct QueueRow : IRow
         fields.Pass(ref Sessions);
         fields.Pass(ref Schedules);
         fields.Pass(ref FollowUps);
+        fields.Pass(ref BlockedKeys);
         fields.Pass(ref KeptMs);
         fields.Pass(ref FirstPassed);
         foreach (ref var band in Bands[..])

@@ -10,6 +10,7 @@ internal struct QueueSettings
     public QueueLimits Limits;
     public RetentionPolicy History;
     public long AgingMs;
+    public KeyOrdering Ordering;
     public bool IsPaused;
     public string Note;
 
@@ -29,6 +30,7 @@ internal struct QueueSettings
         Limits = Limits.Pass(ref fields),
         History = fields.Pass(History),
         AgingMs = fields.Pass(AgingMs),
+        Ordering = fields.Pass(Ordering),
         IsPaused = fields.Pass(IsPaused),
         Note = fields.Pass(Note),
         Declared = fields.Pass(Declared),

@@ -42,6 +42,11 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// <summary>See <see cref="QueueView.AgingMs"/>.</summary>
     public ref long AgingMs => ref _settings.AgingMs;
 
+    public ref KeyOrdering Ordering => ref _settings.Ordering;
+
+    /// <summary>The number of keys whose head is dead or unknown.</summary>
+    public ref int BlockedKeys => ref Row.BlockedKeys;
+
     /// <summary>See <see cref="QueueSettings.Declared"/>.</summary>
     public ref LimitKinds Declared => ref _settings.Declared;
 
@@ -75,7 +80,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     public ref long Expired => ref Row.Expired;
 
     /// <summary>
-    /// The number of ready runs that cannot be leased because their fairness key has reached its limit.
+    /// The number of ready runs that cannot be leased because of their fairness key's limit or order.
     /// </summary>
     public ref long Throttled => ref Row.Throttled;
 
@@ -286,6 +291,8 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
             DeclaredLimits = Limits.With(~Declared, default),
             History = History,
             AgingMs = AgingMs,
+            Ordering = Ordering,
+            BlockedKeys = row.BlockedKeys,
             IsPaused = IsPaused,
             Note = Note,
             IsDeleted = LeavesMs != 0,

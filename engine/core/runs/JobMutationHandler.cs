@@ -143,9 +143,7 @@ internal sealed partial class JobMutationHandler(
         }
 
         // The run's entry for the old queue is not removed. It is stale unless the run moves back to that queue.
-        ref var changed = ref runs.Change(slot);
-        changed.Queue = queue;
-
+        moves.ChangeQueue(slot, queue);
         if (runs.TryGetSide(seq, out var side))
         {
             runs.Sides[side].Terms.Key = moves.KeyNumberOf(lookup.JobOf(seq), queue);

@@ -40,6 +40,7 @@ internal sealed partial class RunTransitions(
     {
         BeginLife(side.Seq, side.Terms.Queue, side.Terms.SizeClass);
         var slot = runs.AddSide(in side);
+        ready.NoteStart(side.Seq);
         if (history.Batches.OfRun(side.Seq) is { Run.IsCounted: true } batch)
         {
             batch.Run.IsCounted = false;
@@ -80,6 +81,16 @@ internal sealed partial class RunTransitions(
     {
         ref readonly var row = ref runs[slot];
         LeavePlace(row.State, row.Ticket);
+    }
+
+    /// <summary>Changes the queue of a waiting run that has left its place.</summary>
+    public void ChangeQueue(int slot, uint queue)
+    {
+        if (runs[slot].Queue != queue)
+        {
+            ready.GiveUpPlace(runs[slot].Seq, isForced: true);
+            runs.Change(slot).Queue = queue;
+        }
     }
 
     /// <summary>Finishes a run that has a row in the run table.</summary>
@@ -189,6 +200,7 @@ internal sealed partial class RunTransitions(
 
         history.ForgetEnd(in end, isDismissed: state == RunState.Cancelled);
         WriteEnd(end with { State = state });
+        ready.NoteEnd(end.Seq, state);
         scheduleRuns.NoteFinishedBatches();
     }
 
@@ -233,19 +245,21 @@ internal sealed partial class RunTransitions(
 
     private void WriteEnd(in OutcomeRecord end) =>
         scheduleRuns.NoteEnd(in end, history.WriteEnd(
-            end, scheduleRuns.NewestEndOf(end.Schedule), scheduleRuns.SuccessHoursOf(end.Schedule)));
+            end, scheduleRuns.NewestEndOf(end.Schedule), scheduleRuns.SuccessHoursOf(end.Schedule),
+            isExempt: ready.WouldBlock(end.Seq, end.State)));
 
     private void LeavePlace(RunState from, in Ticket ticket)
     {
         var queue = queues[ticket.Queue];
-        if (from == RunState.Ready)
-        {
-            ready.Withdraw(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
-        }
-        else
+        if (from != RunState.Ready)
         {
             Invariant.Holds(from == RunState.Scheduled);
             queues.CountScheduled(queue, ticket.Due, -1);
+        }
+        else if (!ready.TryLeaveOrder(queue, in ticket))
+        {
+            ready.Withdraw(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
+            ready.GiveUpPlace(ticket.Seq, isForced: false);
         }
     }
 
@@ -275,6 +289,7 @@ internal sealed partial class RunTransitions(
                 scheduleRuns.RunEnded(schedule, seq, state);
             }
 
+            ready.NoteEnd(seq, state);
             PassKeyOn(seq, state, replacedBy);
         }
 

@@ -120,6 +120,16 @@ internal sealed class RunFactory(
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
         }
 
+        if (queue.Ordering != KeyOrdering.None && !job.Spec.Key.IsEmpty && !claim.MustWait
+            && runs.Wheel.Time < entry.ClockMs && runs.Wheel.NextDue <= entry.ClockMs)
+        {
+            // The wheel may still hold an overdue job of the same key, which this job must not overtake.
+            var slot = runs.AddRow(ticket.At(entry.ClockMs), RunState.Scheduled);
+            runs.Change(slot).DelayEra = entry.Era;
+            moves.PutInPlace(slot);
+            return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
+        }
+
         ready.Add(queue, ticket);
         return new ItemResult(
             ResultCode.Done, job.Seq, claim.MustWait ? RunState.Scheduled : RunState.Ready, DueMs: job.DueMs);

@@ -56,6 +56,18 @@ internal sealed class ClockRewinder(
         (_firedLeft, _firedToMs) = (fired.Count, runs.Wheel.Time);
         runs.Wheel.Rewind(Math.Min(runs.Wheel.Time, entry.ClockMs), fired);
         _nextSchedule = 0;
+
+        // Runs behind the head of an ordered key are put back at once, so that no new run can get between them.
+        var ordered = new TicketList(pool);
+        ready.TakeOutOrdered(ordered);
+        while (ordered.Count > 0)
+        {
+            var ticket = ordered.RemoveFirst();
+            if (runs.IsReadyFor(in ticket) && ready.IsBehindHead(in ticket))
+            {
+                PutFiredBack(in ticket);
+            }
+        }
     }
 
     /// <summary>
@@ -159,7 +171,12 @@ internal sealed class ClockRewinder(
         // If the run has a row, use the row's ticket, so that the timing wheel delivers it individually. Only runs
         // without a row may be delivered in bulk.
         var waiting = hasRow ? runs[slot].Ticket : ticket;
-        ready.Leave(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
+        if (!ready.TryLeaveOrder(queue, in ticket))
+        {
+            ready.Leave(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
+            ready.GiveUpPlace(ticket.Seq, isForced: false);
+        }
+
         queues.CountScheduled(queue, ticket.Due, 1);
         if (hasRow)
         {

@@ -8,7 +8,7 @@ namespace Sched.Server.Jobs;
 /// <param name="FailedAttempts">How many of its attempts failed.</param>
 /// <param name="Weight">How many jobs it represents.</param>
 /// <param name="IsPartial">Whether other jobs of its queue and window were deleted or are no longer retained.</param>
-/// <param name="IsReplaced">Whether a requeue has replaced this outcome, so that its time and attempts are lost.</param>
+/// <param name="IsReplaced">Whether a requeue replaced this outcome, so that its time and attempts are lost.</param>
 internal readonly record struct SampledJob(
     string Type, long? DurationMs, int FailedAttempts, double Weight = 1, bool IsPartial = false,
     bool IsReplaced = false);

@@ -105,7 +105,7 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
                 break;
             case PutQueue { Application: 0 } put:
                 var defaults = put.Defaults with { Delivery = Delivery.AtLeastOnce };
-                _rules[(put.Namespace, put.Name)] = $"{defaults} {put.History} {put.AgingMs}";
+                _rules[(put.Namespace, put.Name)] = $"{defaults} {put.History} {put.AgingMs} {put.Ordering}";
                 break;
         }
     }
@@ -131,7 +131,7 @@ internal sealed class AuditRules(ModelState state, BulkRules bulk)
                 + string.Join(',', queue.Declared.Keys.Order())
             : "none";
 
-    private static string NoRules => $"{RunPolicy.Unset} {default(RetentionPolicy)} 0";
+    private static string NoRules => $"{RunPolicy.Unset} {default(RetentionPolicy)} 0 {KeyOrdering.None}";
 
     private static string[] ChangedIds(Command command, Result result)
     {

@@ -117,6 +117,12 @@ internal sealed class BootstrapRules(ModelState state)
             return;
         }
 
+        if (put.Application == 0 && !MayChangeOrdering(queue, put.Ordering))
+        {
+            Expect.Code(result, ResultCode.OrderingInUse);
+            return;
+        }
+
         var isOverridden = false;
         var limits = new QueueLimits(
             new RunLimit(
@@ -172,7 +178,15 @@ internal sealed class BootstrapRules(ModelState state)
         state.LongestHistoryHours = Math.Max(
             state.LongestHistoryHours, Math.Max(put.History.SucceededHours, put.History.FailedHours));
         queue.AgingMs = put.AgingMs;
+        queue.SetOrdering(put.Ordering);
     }
+
+    private static bool MayChangeOrdering(ModelQueue queue, KeyOrdering ordering) => ordering == queue.Order.Ordering
+        || (!queue.Order.Blocking.Any()
+            && (CountLive(queue) == 0 || (ordering != KeyOrdering.None && queue.Order.Ordering != KeyOrdering.None)));
+
+    private static long CountLive(ModelQueue queue) =>
+        queue.Count(RunState.Scheduled) + queue.Count(RunState.Ready) + queue.Count(RunState.Leased);
 
     private void Delete(DeleteQueue delete, Result result)
     {
@@ -218,7 +232,7 @@ internal sealed class BootstrapRules(ModelState state)
     }
 
     private bool IsEmpty(ModelQueue queue) =>
-        queue.Count(RunState.Scheduled) + queue.Count(RunState.Ready) + queue.Count(RunState.Leased) == 0
+        CountLive(queue) == 0 && !queue.Order.Blocking.Any()
         && !state.IsOwed(owing => owing == queue)
         && state.Schedules.Values.All(schedule => schedule.Queue != queue)
         && state.Sessions.Values.All(session => !session.Queues.Contains(queue));

@@ -200,8 +200,8 @@ internal sealed class RecordRules(ModelState state, IJobStore store)
             && outcome.End == run.End
             && outcome.LastAttempt == run.History.LastOrDefault().Token
             && outcome.FinishedMs == run.FinishedMs
-            && outcome.ExpiresMs == ModelState.ExpiresMs(run)
-            && outcome.KeptHours == run.KeptHours
+            && outcome.ExpiresMs == (run.IsBlocking ? long.MaxValue : ModelState.ExpiresMs(run))
+            && outcome.KeptHours == (run.IsBlocking ? ushort.MaxValue : run.KeptHours)
             && outcome.IsDeleted == run.IsDeleted
             && outcome.ReplacedBy == run.ReplacedBy
             && outcome.MayHaveRunTwice == run.MayHaveRunTwice

@@ -117,6 +117,7 @@ internal sealed class SubmitRules(ModelState state)
         }
 
         var run = Accept(space, queue, spec, id, dueMs, schedule, last, batch);
+        Place(run, result.State);
         records.Submitted(run);
         space.Versions.Record(VersionOf(spec), state.SteadyMs);
         Expect.Answer(result, ResultCode.Done, run, about);
@@ -240,15 +241,29 @@ internal sealed class SubmitRules(ModelState state)
         state.Runs.Add(seq, run);
         space.RunsById[run.Id] = run;
         state.Keys.Take(run);
-        if (dueMs <= state.ClockMs)
+        return run;
+    }
+
+    // In an ordered queue, a job that is due must pass through the timing wheel if an overdue job of its key is still
+    // there. The engine may also do so whenever the wheel is behind the clock.
+    private void Place(ModelRun run, RunState actual)
+    {
+        if (run.DueMs > state.ClockMs)
         {
-            state.MakeReady(run, state.ClockMs);
+            state.Schedule(run, run.DueMs);
+        }
+        else if (run.Queue.Order.AppliesTo(run) && state.WheelTimeMs < state.ClockMs
+            && state.Keys.AwaitedBy(run) is null
+            && (actual == RunState.Scheduled || state.Runs.Values.Any(other => other.Queue == run.Queue
+                && other is { State: RunState.Scheduled, MayBeReady: false } && other.Key == run.Key
+                && other.WaitsUntilMs <= state.ClockMs)))
+        {
+            (run.WasTouched, run.DelayEra) = (true, state.Era);
+            state.Schedule(run, state.ClockMs);
         }
         else
         {
-            state.Schedule(run, dueMs);
+            state.MakeReady(run, state.ClockMs);
         }
-
-        return run;
     }
 }

@@ -21,7 +21,7 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
     public RetentionPolicy History { get; set; }
 
     /// <summary>
-    /// True if this queue has ever had per-key limits. From then on the model cannot predict the order of its runs.
+    /// True if this queue has ever had per-key limits or ordering. The model then cannot predict its next run.
     /// </summary>
     public bool HasHeldKeys { get; private set; }
 
@@ -65,6 +65,14 @@ internal sealed class ModelQueue(ModelNamespace space, string name)
     public ModelWork Work { get; } = new(space.Work);
 
     public bool HasReady => _bands.Any(band => !band.IsEmpty);
+
+    public ModelOrder Order => field ??= new ModelOrder(this);
+
+    public void SetOrdering(KeyOrdering ordering)
+    {
+        Order.Ordering = ordering;
+        HasHeldKeys |= ordering != KeyOrdering.None;
+    }
 
     public void KeepUntil(long ms) => KeptMs = Math.Max(KeptMs, ms);
 

@@ -197,6 +197,9 @@ internal sealed class ModelRun
         }
     }
 
+    /// <summary>True if the run has finished without success and blocks its key in an ordered queue.</summary>
+    public bool IsBlocking => !IsLive && Queue.Order.HasStarted(this);
+
     public bool IsAtMostOnce => Spec.Spec.Policy is { Delivery: Delivery.AtMostOnce };
 
     /// <summary>True while the run's payload must be retained.</summary>

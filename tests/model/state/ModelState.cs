@@ -127,7 +127,8 @@ internal sealed partial class ModelState
     public IEnumerable<ModelQueue> Queues => Namespaces.Values.SelectMany(space => space.Queues.Values);
 
     /// <summary>True if the run can still be found by its ID or by an ack.</summary>
-    public bool Exists(ModelRun run) => run.IsLive || (ClockMs - SteppedMs < ExpiresMs(run) && !IsBelowFloors(run));
+    public bool Exists(ModelRun run) =>
+        run.IsLive || run.IsBlocking || (ClockMs - SteppedMs < ExpiresMs(run) && !IsBelowFloors(run));
 
     public static long ExpiresMs(ModelRun run) =>
         run.EndedMs + (long)TimeSpan.FromHours(run.KeptHours).TotalMilliseconds;
@@ -184,6 +185,11 @@ internal sealed partial class ModelState
 
         run.WasTouched = true;
         Leave(run);
+        if (queue != run.Queue)
+        {
+            run.Queue.Order.Remove(run);
+        }
+
         run.State = RunState.None;
         run.Queue = queue;
         Enter(run, was);
@@ -452,6 +458,7 @@ internal sealed partial class ModelState
         Changed.Add(run);
         run.State = state;
         run.Queue.AddCount(state, 1);
+        run.Queue.Order.NoteState(run, _orderOfCommand);
         Follow(run);
         if (run.Spec.Spec.StartDeadlineMs > 0)
         {

@@ -29,7 +29,8 @@ public sealed class CalendarTests
             Assert.InRange(script.Time.GetUtcNow(), Sunday, Sunday.AddSeconds(1));
             await api.PutCalendarAsync(NewCalendar());
             script.InjectIntoLeader(FaultKind.CrashNode);
-            await Task.Delay(TimeSpan.FromSeconds(10), script.Time, CancellationToken.None);
+            var time = script.Time;
+            await Task.Delay(TimeSpan.FromSeconds(10), time, CancellationToken.None);
 
             var schedule = await api.GetScheduleAsync(new() { Name = "s" });
             Assert.Equal(1, Assert.Single(schedule.Totals).Count);

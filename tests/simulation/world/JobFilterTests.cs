@@ -68,7 +68,8 @@ public sealed class JobFilterTests
             Job with { Id = "permanent" }, Job with { Id = "exhausted", Retry = new() { MaxAttempts = 1 } },
             Job with { Id = "running" }, Job with { Id = "next-1" }, Job with { Id = "next-2" },
         ]);
-        await Task.Delay(TimeSpan.FromSeconds(5), script.Time, CancellationToken.None);
+        var time = script.Time;
+        await Task.Delay(TimeSpan.FromSeconds(5), time, CancellationToken.None);
 
         await FindsAsync(script, new() { States = [JobState.Scheduled], WithoutFailed = true }, "scheduled");
         await FindsAsync(script, new() { States = [JobState.Scheduled], Failed = true }, "retrying");

@@ -5,7 +5,7 @@ namespace Sched.Wire.Format;
 
 /// <summary>
 /// Binary layout: <c>namespace | name | policy | queue limit | per-key limit | success retention hours varint | failure
-/// retention hours varint | aging ms varint | application 8 | resets declared 1</c>.
+/// retention hours varint | aging ms varint | application 8 | resets declared 1 | ordering 1</c>.
 /// </summary>
 internal static class PutQueueLayout
 {
@@ -21,6 +21,7 @@ internal static class PutQueueLayout
         output.WriteVarint64(command.AgingMs);
         output.WriteInt64(command.Application);
         output.WriteBool(command.ResetsDeclared);
+        output.WriteByte((byte)command.Ordering);
     }
 
     public static PutQueue Read(ref ByteReader input) =>
@@ -31,6 +32,9 @@ internal static class PutQueueLayout
             AgingMs = input.ReadVarint64("aging"),
             Application = input.ReadInt64("application"),
             ResetsDeclared = input.ReadBool("resets declared"),
+            Ordering = (KeyOrdering)input.ReadByte("ordering") is var ordering && Enum.IsDefined(ordering)
+                ? ordering
+                : throw input.Corrupt("ordering", $"unknown value {(byte)ordering}"),
         };
 
     // Layout: max concurrency varint | rate count varint | period ms varint | burst varint.

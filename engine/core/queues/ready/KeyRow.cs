@@ -1,7 +1,7 @@
 namespace Sched.Engine;
 
 /// <summary>
-/// One fairness key in a queue. The row exists while the key has ready runs or leases, or is still rate-limited.
+/// One fairness key in a queue. The row exists while the key has ready runs, leases or a head, or is rate-limited.
 /// </summary>
 internal struct KeyRow : IRow
 {

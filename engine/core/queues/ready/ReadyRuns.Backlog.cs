@@ -1,3 +1,5 @@
+using Sched.Wheel;
+
 namespace Sched.Engine;
 
 /// <summary>Reports the backlog of fairness keys. Nothing here changes the state.</summary>
@@ -14,7 +16,7 @@ internal sealed partial class ReadyRuns
         for (var i = 0; i < keysMax && slot >= 0; i++, slot = _keys.Next(slot + 1))
         {
             ref readonly var key = ref _keys.Peek(slot);
-            if (key.Ready > 0 && queues[key.Queue] is var queue && queue.Namespace == space)
+            if (ReadyOf(in key) > 0 && queues[key.Queue] is var queue && queue.Namespace == space)
             {
                 into.Add(ViewOf(queue, in key));
             }
@@ -26,7 +28,7 @@ internal sealed partial class ReadyRuns
     public KeyView? FindKey(QueueState queue, ReadOnlySpan<byte> name) =>
         queue.Look.Ready + queue.Look.Leased > 0
         && TryFindKey(queue, JobIds.KeyNumberOf(entry.HashKey, queue.Number, name), out var key)
-        && key.Ready + key.Leased > 0
+        && ReadyOf(in key) + key.Leased > 0
             ? ViewOf(queue, in key)
             : null;
 
@@ -34,7 +36,7 @@ internal sealed partial class ReadyRuns
     public KeyHead OldestOfKey(QueueState queue, long number)
     {
         var oldest = default(KeyHead);
-        if (!TryFindKey(queue, number, out var key) || key.Ready == 0)
+        if (!TryFindKey(queue, number, out var key) || ReadyOf(in key) == 0)
         {
             return oldest;
         }
@@ -43,6 +45,8 @@ internal sealed partial class ReadyRuns
         {
             FindOlder(line, key.Number, ref oldest);
         }
+
+        FindOlder(PeekOrder(key.Number).Tickets, isShared: false, key.Number, ref oldest);
 
         // Released and skipped runs wait in subqueues that all keys share.
         foreach (ref readonly var band in queue.Look.Bands[..])
@@ -61,11 +65,13 @@ internal sealed partial class ReadyRuns
         return oldest with { IsBeyondScan = oldest.Seq == 0 };
     }
 
-    private void FindOlder(int line, long number, ref KeyHead oldest)
+    private void FindOlder(int line, long number, ref KeyHead oldest) =>
+        FindOlder(_lines.Peek(line).Tickets, isShared: _lines.Peek(line).Key == NoKey, number, ref oldest);
+
+    private void FindOlder(in ChunkList tickets, bool isShared, long number, ref KeyHead oldest)
     {
-        ref readonly var row = ref _lines.Peek(line);
         var looks = 0;
-        foreach (var ticket in row.Tickets)
+        foreach (var ticket in tickets)
         {
             if (runs.IsReadyFor(in ticket) && KeyNumberOf(ticket.Seq) == number)
             {
@@ -75,7 +81,7 @@ internal sealed partial class ReadyRuns
                 return;
             }
 
-            if (row.Key != NoKey && !oldest.IsReady)
+            if (!isShared && !oldest.IsReady)
             {
                 oldest = new KeyHead(ticket.Seq, ticket.Due, IsReady: false);
             }
@@ -90,7 +96,9 @@ internal sealed partial class ReadyRuns
     // The limits are evaluated here, because a key is marked as throttled only when a grant reaches it. That does not
     // happen while all workers are busy.
     private KeyView ViewOf(QueueState queue, in KeyRow key) =>
-        new(key.Queue, key.Number, key.Ready, key.Leased, HoldOf(queue.Limits.PerKey, in key).Kind);
+        new(key.Queue, key.Number, ReadyOf(in key), key.Leased, HoldOf(queue.Limits.PerKey, in key).Kind);
+
+    private long ReadyOf(in KeyRow key) => key.Ready + PeekOrder(key.Number).Behind;
 }
 
 /// <summary>The due runs of one fairness key in one queue.</summary>

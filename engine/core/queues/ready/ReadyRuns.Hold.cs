@@ -3,7 +3,10 @@ namespace Sched.Engine;
 /// <summary>Explains which queue setting blocks a ready run from being leased.</summary>
 internal sealed partial class ReadyRuns
 {
-    public BlockedRun HoldOf(QueueState queue, long seq) => HoldOfKey(queue, KeyNumberOf(seq));
+    public BlockedRun HoldOf(QueueState queue, long seq) =>
+        PeekOrder(KeyNumberOf(seq)) is { Head: > 0 } order && order.Head != seq
+            ? HoldOf(in order)
+            : HoldOfKey(queue, KeyNumberOf(seq));
 
     /// <summary>The number of a live run's fairness key; 0 if it has no key.</summary>
     public long KeyNumberOf(long seq) => runs.TryGetSide(seq, out var side) ? runs.Sides.Peek(side).Terms.Key : 0;
@@ -29,8 +32,12 @@ internal sealed partial class ReadyRuns
         return TryFindKey(queue, number, out var key) ? HoldOf(limits.PerKey, in key) : default;
     }
 
+    private static BlockedRun HoldOf(in OrderedKeyRow order) =>
+        new(order.IsBlocked ? BlockReason.KeyBlocked : BlockReason.KeyOrder) { Head = order.Head };
+
     private BlockedRun HoldOf(RunLimit limit, in KeyRow key) =>
-        !limit.HasCapacityFor(key.Leased) ? new BlockedRun(BlockReason.MaxConcurrencyPerKey) { Leased = key.Leased }
+        key.Ready == 0 && PeekOrder(key.Number) is { Behind: > 0 } order ? HoldOf(in order)
+        : !limit.HasCapacityFor(key.Leased) ? new BlockedRun(BlockReason.MaxConcurrencyPerKey) { Leased = key.Leased }
         : !key.Gate.Allows(limit.Rate, entry.SteadyMs)
             ? new BlockedRun(BlockReason.KeyRate) { UntilMs = key.Gate.OpensMs(limit.Rate) + entry.SteppedMs }
         : default;
@@ -69,6 +76,12 @@ public enum BlockReason
     MaxConcurrencyPerKey,
 
     KeyRate,
+
+    /// <summary>The queue is ordered, and an earlier run of the key has not finished.</summary>
+    KeyOrder,
+
+    /// <summary>The queue is ordered, and an earlier run of the key is dead or unknown.</summary>
+    KeyBlocked,
 }
 
 /// <summary>Details of why a ready run cannot be leased.</summary>
@@ -80,4 +93,7 @@ public readonly record struct BlockedRun(BlockReason Kind)
 
     /// <summary>The time when the rate limit allows the next lease.</summary>
     public long UntilMs { get; init; }
+
+    /// <summary>In an ordered queue, the run that is first in line for the key.</summary>
+    public long Head { get; init; }
 }

@@ -55,7 +55,7 @@ internal sealed partial class ReadyRuns
             var passed = 0;
             foreach (var ticket in row.Tickets)
             {
-                if (runs.IsReadyFor(in ticket))
+                if (IsInSubqueue(in ticket))
                 {
                     if (passed == 0 && !MustPass(queue, session, in ticket, clockMs))
                     {

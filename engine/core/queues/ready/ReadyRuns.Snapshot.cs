@@ -11,6 +11,7 @@ internal sealed partial class ReadyRuns : ISnapshotPart
         fields.PassMany(
             _changedQueues, 0U, static (ref fields, queue) => fields.Pass(queue), queue => _changedQueues.Add(queue));
         fields.Pass(_lines, pool);
+        fields.Pass(_orders, pool, IndexOrder);
         if (fields.IsReading)
         {
             RestoreWakes();

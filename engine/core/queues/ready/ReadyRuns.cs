@@ -31,6 +31,11 @@ internal sealed partial class ReadyRuns(
 
         var wasGrantable = queue.Grantable > 0;
         var key = ticket.IsPlain ? NoKey : KeyOf(queue, ticket.Seq);
+        if (key != NoKey && queue.Ordering != KeyOrdering.None && TryWaitBehindHead(queue, key, in ticket))
+        {
+            return;
+        }
+
         queue.Count(RunState.Ready, 1);
         if (key != NoKey)
         {
@@ -84,10 +89,16 @@ internal sealed partial class ReadyRuns(
     }
 
     /// <summary>Re-enqueues a ready run after <see cref="TakeOut"/>.</summary>
-    public void PutBack(QueueState queue, in Ticket ticket) => Append(
-        ref queue.BandOf(ticket.Priority, _lines),
-        ticket.IsPlain ? NoKey : KeyOf(queue, ticket.Seq),
-        in ticket);
+    public void PutBack(QueueState queue, in Ticket ticket)
+    {
+        if (IsBehindHead(in ticket))
+        {
+            OrderOf(ticket.Seq).Tickets.Append(pool, in ticket);
+            return;
+        }
+
+        Append(ref queue.BandOf(ticket.Priority, _lines), ticket.IsPlain ? NoKey : KeyOf(queue, ticket.Seq), in ticket);
+    }
 
     /// <summary>
     /// Removes a run from the counters. Its ticket is dropped lazily when it reaches the head of its subqueue.
@@ -192,6 +203,9 @@ internal sealed partial class ReadyRuns(
         _keys.Dispose();
         _keySlots.Dispose();
         _lines.Dispose();
+        _orders.Dispose();
+        _orderSlots.Dispose();
+        _heads.Dispose();
     }
 
     private void HoldBack(QueueState queue, in Ticket ticket)
@@ -290,7 +304,7 @@ internal sealed partial class ReadyRuns(
         while (entry.UnitsLeft > 0 && tickets.Count > 0)
         {
             head = tickets.First();
-            if (runs.IsReadyFor(in head))
+            if (IsInSubqueue(in head))
             {
                 return true;
             }

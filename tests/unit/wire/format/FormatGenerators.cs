@@ -259,6 +259,7 @@ public static class FormatGenerators
                 Limits = new QueueLimits(limits.Item1, limits.Item2),
                 History = new RetentionPolicy(hours.Item1, hours.Item2),
                 AgingMs = agingMs,
+                Ordering = (KeyOrdering)((uint)hours.Item1 % 3),
                 Application = application,
                 ResetsDeclared = resets,
             },

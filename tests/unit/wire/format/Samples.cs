@@ -24,6 +24,7 @@ internal static class Samples
             Limits = new QueueLimits(new RunLimit(100, default), new RunLimit(2, new Rate(10, 1_000, 3))),
             History = new RetentionPolicy(1, 24),
             AgingMs = 600_000,
+            Ordering = KeyOrdering.Continue,
             Application = 9,
         };
 

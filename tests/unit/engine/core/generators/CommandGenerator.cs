@@ -26,6 +26,7 @@ internal sealed class CommandGenerator
     private readonly BatchCommands _batches;
     private readonly KeyCommands? _keys;
     private readonly bool _isAboutBatches;
+    private readonly bool _isAboutOrder;
     private readonly int _queues;
     private readonly int _pace;
 
@@ -33,7 +34,11 @@ internal sealed class CommandGenerator
     {
         _random = new Random(seed);
         _state = state;
-        _specs = new JobSpecGenerator(_random, ids: _random.Next(3, 60), bytesMax: _random.Next(2) == 0 ? 40 : 60_000);
+        _isAboutOrder = seed % 4 == 3;
+        _specs = new JobSpecGenerator(_random, ids: _random.Next(3, 60), bytesMax: _random.Next(2) == 0 ? 40 : 60_000)
+        {
+            KeyedOneIn = _isAboutOrder ? 1 : 4,
+        };
         _leases = new LeaseCommands(_random, state);
         _schedules = new ScheduleCommands(_random, state, _specs);
         _batches = new BatchCommands(_random, state, _specs);
@@ -53,7 +58,7 @@ internal sealed class CommandGenerator
     public Command[] Bootstrap() =>
         _random.Next(10) == 0
             ? [new NewTerm(), ModelCheckedEngine.Genesis, new NewTerm()]
-            : [ModelCheckedEngine.Genesis, new PutNamespace("closed", CreateQueues: false)];
+            : [ModelCheckedEngine.Genesis, new PutNamespace("closed", CreateQueues: false), .. OrderedQueues()];
 
     public long NextClockMs() => _state.ClockMs + _random.Next(100) switch
     {
@@ -90,6 +95,7 @@ internal sealed class CommandGenerator
         < 968 => _batches.Next(Queue()),
         < 975 => new PutQueue(Namespace(), Queue(), _specs.Policy())
         {
+            Ordering = Ordering(),
             Limits = QueueLimits(),
             History = new RetentionPolicy(_random.Next(3), _random.Next(3)),
             AgingMs = _random.Next(2) * _random.Next(60_000),
@@ -231,6 +237,13 @@ internal sealed class CommandGenerator
     }
 
     private string Namespace() => Namespaces[_random.Next(20) == 0 ? _random.Next(Namespaces.Length) : 0];
+
+    // A queue must be empty to become ordered, so this happens at the start.
+    private IEnumerable<Command> OrderedQueues() => Enumerable.Range(0, _isAboutOrder ? _queues : 0)
+        .Select(i => new PutQueue("default", $"queue-{i}", RunPolicy.Unset) { Ordering = Ordering() });
+
+    private KeyOrdering Ordering() =>
+        (KeyOrdering)(_random.Next(8) == 0 ? _random.Next(3) : _isAboutOrder ? _random.Next(1, 3) : 0);
 
     private string Queue() => $"queue-{_random.Next(_queues)}";
 }

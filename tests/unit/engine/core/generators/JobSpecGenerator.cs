@@ -14,6 +14,9 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
     private const ulong SeriesHigh = 0x0197f1b2_3c4d_75b1;
     private const ulong SeriesLow = 0x8a6b_7c8d_9e00_0000;
 
+    /// <summary>One job in this many has a fairness key.</summary>
+    public int KeyedOneIn { get; init; } = 4;
+
     public NewJob Next(long clockMs, string[] queues)
     {
         var isNamed = random.Next(3) > 0;
@@ -26,7 +29,7 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
             {
                 Priority = (byte)(random.Next(3) == 0 ? random.Next(8) : 3),
                 Policy = random.Next(3) == 0 ? Policy() : null,
-                Key = random.Next(4) == 0 ? Encoding.UTF8.GetBytes($"key-{random.Next(3)}") : default,
+                Key = random.Next(KeyedOneIn) == 0 ? Encoding.UTF8.GetBytes($"key-{random.Next(3)}") : default,
                 StartDeadlineMs = random.Next(10) == 0 ? random.Next(1, 5_000) : 0,
                 Unique = random.Next(10) == 0 ? Unique() : null,
                 OnSuccess = random.Next(15) == 0 ? "thanks"u8.ToArray() : default(ReadOnlyMemory<byte>),

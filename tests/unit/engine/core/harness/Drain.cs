@@ -53,7 +53,11 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
     {
         foreach (var queue in engine.State.Queues.Where(queue => queue.Limits != default).ToList())
         {
-            Step(ClockMs, new PutQueue(queue.Namespace, queue.Name, queue.Defaults) { ResetsDeclared = true });
+            Step(ClockMs, new PutQueue(queue.Namespace, queue.Name, queue.Defaults)
+            {
+                ResetsDeclared = true,
+                Ordering = queue.Order.Ordering,
+            });
         }
     }
 
@@ -67,6 +71,12 @@ internal sealed class Drain(ModelCheckedEngine engine, Func<long, Command[], Res
 
     private void Serve(List<uint> sessions)
     {
+        foreach (var run in engine.State.Queues.SelectMany(static queue => queue.Order.Blocking).ToList())
+        {
+            JobRef[] job = [new(System.Text.Encoding.UTF8.GetBytes(run.Id))];
+            Step(ClockMs, new CancelJobs(run.Queue.Namespace, job, false));
+        }
+
         var nextMs = engine.Engine.Due.NextMs;
         var clockMs = nextMs == long.MaxValue ? ClockMs : Math.Max(ClockMs, nextMs);
         if (clockMs >= LastOccurrenceMs || nextMs == long.MaxValue)

@@ -101,6 +101,7 @@ internal static class ScenarioLanguage
         {
             Limits = new QueueLimits(settings.Limit(""), settings.Limit("key-")),
             History = new RetentionPolicy((int)settings.Number("keep", 0), (int)settings.Number("keep-failed", 0)),
+            Ordering = Enum.Parse<KeyOrdering>(settings.Text("ordering") ?? "none", ignoreCase: true),
             AgingMs = settings.Number("aging", 0),
             Application = settings.Number("application", 0),
             ResetsDeclared = settings.Text("reset") == "yes",

@@ -134,6 +134,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && view.ConsecutiveFailures == queue.ConsecutiveFailures
             && (view.LastFailed > 0) == (queue.ConsecutiveFailures > 0)
             && view.Note == queue.Note;
+        Require(view.BlockedKeys == queue.Order.Blocking.Count(), $"{queue} has other blocked keys than {view}.");
         Require(isAsCounted, $"{queue} is counted as {view}.");
     }
 
