@@ -3,6 +3,7 @@ using System.CommandLine.Completions;
 using System.CommandLine.Help;
 using Sched.Cli.Access;
 using Sched.Cli.Alerts;
+using Sched.Cli.Calendars;
 using Sched.Cli.Cluster;
 using Sched.Cli.Import;
 using Sched.Cli.Jobs;
@@ -113,6 +114,7 @@ internal static class Application
             AuditCommand.New(globals, environment),
             ForecastCommand.New(globals, environment),
             ScheduleCommands.New(globals, environment),
+            CalendarCommands.New(globals, environment),
             ApplyCommand.New(globals, environment),
             ZoneCommands.New(globals, environment),
             ImportCommands.New(environment),

@@ -245,6 +245,11 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
             If the schedule exists, omitted options are reset to their defaults; 'schedule update' keeps them instead.
             A YAML file supports more settings: see 'schedctl apply --help'.
             """,
+        ["calendar put"] = """
+              schedctl calendar put holidays --date 2031-01-01 --date 2031-12-24/2031-12-26
+              schedctl calendar put holidays --add --date 2031-10-03 --dry-run
+              schedctl calendar put holidays --from-ics holidays.ics --weekend FRI,SAT
+            """,
         ["schedule history"] = """
               schedctl schedule history                  # recent changes in the namespace
               schedctl schedule history backup           # each change to a schedule, as a diff
@@ -295,6 +300,9 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
                   overlap: BUFFER_ONE
                   misfire: LATEST
                   job: {type: backup, queue: ops, payload: all, run_timeout: 2h}
+                  calendar: holidays
+              calendars:                          # applied first, and never pruned
+                - {name: holidays, weekend: [SUN], dates: [2031-01-01, 2031-12-24/2031-12-26]}
             """,
         ["completion"] = """
               source <(schedctl completion bash)                                       # this shell

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json.Nodes;
+using Sched.Cli.Calendars;
 using Sched.Cli.Import;
 using Sched.Sdk;
 
@@ -40,7 +41,7 @@ internal sealed class ApplyCommand
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var apply = new ApplyCommand();
-        var command = new Command("apply", "Creates and updates schedules to match a file.")
+        var command = new Command("apply", "Creates and updates schedules and calendars to match a file.")
         {
             apply._file, apply._dryRun, apply._prune, apply._yes, apply._takeOver,
             apply._createNamespaces,
@@ -63,7 +64,7 @@ internal sealed class ApplyCommand
                 + "top.");
         }
 
-        var missing = await NamespacePreflight.FindAsync(context, manifest.Schedules, stop);
+        var missing = await NamespacePreflight.FindAsync(context, manifest, stop);
         if (missing.Count > 0 && !context.Parsed.GetValue(_createNamespaces))
         {
             throw NamespacePreflight.Reject(missing);
@@ -109,6 +110,20 @@ internal sealed class ApplyCommand
     {
         var put = new ScheduleSetGuard(context, context.Parsed.GetValue(_takeOver));
         var rows = new List<Row>();
+        var absent = new HashSet<(string Namespace, string? Calendar)>();
+        foreach (var (_, space, calendar) in manifest.Calendars)
+        {
+            var response = missing.Contains(space)
+                ? new V1.PutCalendarResponse { Created = true }
+                : await CalendarCommands.PutAsync(context, space, calendar, isDryRun, stop);
+            var result = new ScheduleResult { Name = calendar.Name };
+            rows.Add(new Row(space, CalendarCommands.ChangeOf(response), result) { IsCalendar = true });
+            if (isDryRun && response.Created)
+            {
+                absent.Add((space, calendar.Name));
+            }
+        }
+
         foreach (var space in manifest.Schedules.GroupBy(static schedule => schedule.Namespace))
         {
             ScheduleRequest[] requests = [.. space.Select(static schedule => schedule.Request)];
@@ -118,7 +133,10 @@ internal sealed class ApplyCommand
                     $"created, with its namespace '{space.Key}'",
                     new ScheduleResult { Name = request.Name }))
                 : (await put.PutAsync(space.Key, requests, isDryRun, stop))
-                    .Select(result => new Row(space.Key, ChangeOf(result), result)));
+                    .Zip(requests, (result, request) => result.Error?.Reason == ErrorReasons.CalendarNotFound
+                        && absent.Contains((space.Key, request.Times.Calendar))
+                            ? new Row(space.Key, "saved, with its new calendar", result with { Error = null })
+                            : new Row(space.Key, ChangeOf(result), result)));
         }
 
         return rows;
@@ -149,7 +167,7 @@ internal sealed class ApplyCommand
         try
         {
             var manifest = ManifestFile.Read(text, context.Namespace);
-            return manifest.Schedules.Count > 0 || manifest.Sets.Count > 0
+            return manifest.Schedules.Count > 0 || manifest.Sets.Count > 0 || manifest.Calendars.Count > 0
                 ? manifest
                 : throw new UsageException("it contains no schedule.");
         }
@@ -175,7 +193,8 @@ internal sealed class ApplyCommand
                 [new Column("SCHEDULE"), new Column(isDryRun ? "WOULD BE" : "RESULT")],
                 rows.Select(static row => new[]
                 {
-                    row.Result.Name, row.Error is { } error ? ErrorReport.Of(error).ToString() : row.Change,
+                    row.IsCalendar ? $"calendar {row.Result.Name}" : row.Result.Name,
+                    row.Error is { } error ? ErrorReport.Of(error).ToString() : row.Change,
                 }));
             return;
         }
@@ -185,7 +204,7 @@ internal sealed class ApplyCommand
             printer.Json(new JsonObject
             {
                 ["namespace"] = row.Namespace,
-                ["name"] = row.Result.Name,
+                [row.IsCalendar ? "calendar" : "name"] = row.Result.Name,
                 ["result"] = row.Change,
                 ["change"] = row.Result.Change,
                 ["dry_run"] = isDryRun,
@@ -197,6 +216,8 @@ internal sealed class ApplyCommand
 
     private sealed record Row(string Namespace, string Change, ScheduleResult Result)
     {
+        public bool IsCalendar { get; init; }
+
         public SchedException? Error => Result.Error;
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sched.Cli.Calendars;
 using Sched.Sdk;
 
 namespace Sched.Cli.Schedules;
@@ -13,9 +14,22 @@ internal static class ExportCommand
             Description = "The schedule names. Default: all schedules in the namespace.",
             Arity = ArgumentArity.ZeroOrMore,
         };
-        var command = new Command("export", "Prints schedules as a YAML file for 'apply'.") { names };
+        var command = new Command("export", "Prints schedules and their calendars as a YAML file for 'apply'.")
+        {
+            names,
+        };
         command.SetAction(globals, environment, async (context, parsed, stop) =>
-            Write(await ReadAsync(context, parsed.GetValue(names)!, stop), new YamlWriter(environment.Out)));
+        {
+            var schedules = await ReadAsync(context, parsed.GetValue(names)!, stop);
+            var calendars = new List<V1.CalendarInfo>();
+            foreach (var name in schedules.Select(static each => each.Request.Times.Calendar).OfType<string>()
+                .Distinct().Order(StringComparer.Ordinal))
+            {
+                calendars.Add(await CalendarCommands.GetAsync(context, context.RequestedNamespace, name, stop));
+            }
+
+            Write(schedules, calendars, new YamlWriter(environment.Out));
+        });
         return command;
     }
 
@@ -43,12 +57,18 @@ internal static class ExportCommand
 
     // Writes the schedules as YAML. If they all belong to one set, the file includes the set's name, so that it works
     // with 'apply --prune'.
-    private static void Write(List<ScheduleInfo> schedules, YamlWriter yaml)
+    private static void Write(List<ScheduleInfo> schedules, List<V1.CalendarInfo> calendars, YamlWriter yaml)
     {
         string[] sets = [.. schedules.Select(static schedule => ScheduleSetGuard.SetOf(schedule.Request)).Distinct()];
         if (sets is [{ Length: > 0 } set])
         {
             yaml.Entry(0, "set", set);
+        }
+
+        if (calendars.Count > 0)
+        {
+            yaml.Line(0, "calendars:");
+            calendars.ForEach(calendar => ManifestCalendar.Write(calendar, yaml));
         }
 
         yaml.Line(0, schedules.Count == 0 ? "schedules: []" : "schedules:");

@@ -1,17 +1,19 @@
+using Sched.Cli.Calendars;
 using Sched.Sdk;
 
 namespace Sched.Cli.Schedules;
 
 /// <summary>The contents of a file for <c>apply</c>.</summary>
 /// <param name="Sets">The names of the schedule sets declared in the file. Each YAML document may declare one.</param>
-internal sealed record Manifest(IReadOnlyList<string> Sets, IReadOnlyList<ManifestSchedule> Schedules);
+internal sealed record Manifest(
+    IReadOnlyList<string> Sets, IReadOnlyList<ManifestSchedule> Schedules, IReadOnlyList<ManifestCalendar> Calendars);
 
 /// <param name="Line">The schedule's line in the file.</param>
 internal sealed record ManifestSchedule(int Line, string Namespace, ScheduleRequest Request);
 
 /// <summary>
-/// Reads schedules from YAML: either a mapping with the list <c>schedules</c>, or a single schedule. Each error names
-/// the line.
+/// Reads schedules from YAML: either a mapping with the lists <c>schedules</c> and <c>calendars</c>, or a single
+/// schedule. Each error names the line.
 /// </summary>
 internal static class ManifestFile
 {
@@ -20,17 +22,18 @@ internal static class ManifestFile
         var set = "";
         var sets = new List<string>();
         var schedules = new List<ManifestSchedule>();
-        foreach (var document in YamlReader.Read(text))
+        YamlNode[] documents = [.. YamlReader.Read(text)];
+        foreach (var document in documents)
         {
             var map = document as YamlMap
                 ?? throw new UsageException($"Line {document.Line}: expected a schedule mapping, not {document.Kind}.");
-            if (map.Entries.All(static entry => entry.Key != "schedules"))
+            if (map.Entries.All(static entry => entry.Key is not ("schedules" or "calendars")))
             {
                 schedules.Add(Read(map, defaultNamespace, set));
                 continue;
             }
 
-            ManifestShorthands.CheckNames(map, "set", "schedules");
+            ManifestShorthands.CheckNames(map, "set", "schedules", "calendars");
             if (map.Text("set") is { Length: > 0 } named)
             {
                 sets.Add(set = named);
@@ -44,7 +47,7 @@ internal static class ManifestFile
         var twice = schedules.GroupBy(static schedule => (schedule.Namespace, schedule.Request.Name))
             .FirstOrDefault(static same => same.Count() > 1);
         return twice is null
-            ? new Manifest(sets, schedules)
+            ? new Manifest(sets, schedules, ManifestCalendar.Read(documents, defaultNamespace))
             : throw new UsageException($"Line {twice.Last().Line}: schedule '{twice.Key.Name}' occurs twice.");
     }
 

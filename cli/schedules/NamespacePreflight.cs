@@ -1,18 +1,19 @@
+using Sched.Cli.Calendars;
 using Sched.Sdk;
 
 namespace Sched.Cli.Schedules;
 
 /// <summary>
-/// Checks a file's namespaces before changing anything, so that all missing ones are reported together and the file is
-/// not partially applied.
+/// Checks a file's namespaces and calendars before changing anything, so that all missing namespaces are reported
+/// together and the file is not partially applied.
 /// </summary>
 internal static class NamespacePreflight
 {
     public static async Task<IReadOnlyList<string>> FindAsync(
-        CommandContext context, IEnumerable<ManifestSchedule> schedules, CancellationToken stop)
+        CommandContext context, Manifest manifest, CancellationToken stop)
     {
         var missing = new List<string>();
-        foreach (var first in schedules.DistinctBy(static schedule => schedule.Namespace))
+        foreach (var first in manifest.Schedules.DistinctBy(static schedule => schedule.Namespace))
         {
             if (!await ExistsAsync(context, first, stop))
             {
@@ -20,7 +21,19 @@ internal static class NamespacePreflight
             }
         }
 
-        return missing;
+        foreach (var calendar in manifest.Calendars)
+        {
+            try
+            {
+                await CalendarCommands.PutAsync(context, calendar.Namespace, calendar.Spec, isDryRun: true, stop);
+            }
+            catch (SchedException error) when (error.Reason == ErrorReasons.NamespaceNotFound)
+            {
+                missing.Add(calendar.Namespace);
+            }
+        }
+
+        return [.. missing.Distinct()];
     }
 
     public static SchedException Reject(IReadOnlyList<string> missing) => new(

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sched.Cli.Calendars;
 using Sched.Cli.Import;
 using Sched.Cli.Jobs;
 using Sched.Cli.Workers;
@@ -53,6 +54,7 @@ internal sealed class PutScheduleCommand
         HelpName = "DATE",
     };
 
+    private readonly CalendarOptions _calendar = new();
     private readonly RetryOptions _retry = new();
     private readonly HttpJobOptions _call = new();
     private readonly PingOption _ping = new();
@@ -141,7 +143,7 @@ internal sealed class PutScheduleCommand
         var command = new Command(name, description)
         {
             _name, _cron, _every, _fixedDelay, _rrule, _at, _exclude, _zone, _type, _queue, _payload, _overlap,
-            _misfire, _lateAfter, _spread, _runbook,
+            _misfire, _lateAfter, _spread, _runbook, _calendar.Name, _calendar.Policy,
         };
         command.AddOptions(_retry.All.Concat(_call.All).Append(_ping.Option).Append(_ping.NewAddress));
         command.SetAction(globals, environment, async (context, parsed, stop) =>
@@ -198,7 +200,7 @@ internal sealed class PutScheduleCommand
                     ? "none, it is paused. To resume it: "
                         + context.CommandLine(context.Namespace, "schedule", "resume", name)
                     : ScheduleOutput.FollowsActiveRun(schedule) ? ScheduleOutput.AfterActiveRun
-                    : string.Join('\n', schedule.Next.Take(NextShown).Select(static next => next.Local))),
+                    : string.Join('\n', schedule.Next.Take(NextShown).Select(LocalOf))),
                 ("note", NoteOf(schedule)));
         }
         catch (SchedException)
@@ -206,6 +208,9 @@ internal sealed class PutScheduleCommand
             // Skip the preview: the schedule was saved, but the token may lack read permission.
         }
     }
+
+    private static string LocalOf(UpcomingOccurrence next) =>
+        next.Reason == "moved" ? $"{next.Local}, moved to {TimeText.Show(next.Due)}" : next.Local;
 
     // Returns a warning if the schedule runs more than once a minute because its pattern has a seconds field. This is a
     // common mistake: '* * */4 * * *' runs every second of every fourth hour, not every four hours.
@@ -278,7 +283,7 @@ internal sealed class PutScheduleCommand
         };
         var changed = request with
         {
-            Times = times,
+            Times = _calendar.Apply(parsed, times),
             Runbook = parsed.GetValue(_runbook) ?? request.Runbook,
             Job = _call.Apply(parsed, request.Job with
             {

@@ -54,6 +54,9 @@ public sealed class Links(string root, string space, string home)
 
     public string Schedule(string name) => To($"/schedules/{Escape(name)}");
 
+    /// <summary>A calendar's page, or the list of calendars if the name is empty.</summary>
+    public string Calendar(string name) => To($"/calendars/{Escape(name)}");
+
     /// <summary>The form to edit a schedule, or to create one if the name is empty.</summary>
     public string EditSchedule(string name, params IEnumerable<(string Name, string Value)> fields) =>
         To($"/edit/{Escape(name)}", fields);
@@ -68,6 +71,7 @@ public sealed class Links(string root, string space, string home)
         V1.AlertSubject.Schedule => Schedule(alert.Object),
         V1.AlertSubject.JobType => Jobs(("state", JobTab.Errors.Word), ("type", alert.Object)),
         V1.AlertSubject.Worker => Workers,
+        V1.AlertSubject.Calendar => Calendar(alert.Object),
         V1.AlertSubject.Batch => Batch(alert.Object),
         V1.AlertSubject.Job => Job(alert.Object),
         V1.AlertSubject.Namespace => Queues,

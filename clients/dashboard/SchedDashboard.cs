@@ -46,6 +46,7 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
         page.Show<JobTypes>("/job-types");
         page.Show<Schedules>("/schedules");
         page.Show<ScheduleDetails>("/schedules/{**name}");
+        page.Show<Calendars>("/calendars/{**name}");
         page.Show<HealthPage>("/schedule-health");
         page.Show<TimelinePage>("/timeline");
         page.Show<EditSchedule>("/edit/{**name}");

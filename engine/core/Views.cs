@@ -243,6 +243,9 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
     /// <summary>The schedule's calendar; null for none.</summary>
     public CalendarView? Calendar { get; init; }
 
+    /// <inheritdoc cref="SchedulePolicy.MovesOccurrences"/>
+    public bool MovesOccurrences { get; init; }
+
     /// <summary>Whether the last finished run failed.</summary>
     public bool HasLastRunFailed => FailedMs > SucceededMs;
 

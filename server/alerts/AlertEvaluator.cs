@@ -32,6 +32,9 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     // The maximum number of alerts listed per kind and namespace. The rest are reported as a single count.
     private const int ListedMax = 100;
 
+    // A calendar raises an alert when its last date is fewer days away than this.
+    public const int CalendarDaysMin = 30;
+
     // A queue counts as stuck only after this multiple of its mean job duration, so that long-running jobs do not
     // trigger the alert.
     private const int MeanRunsOfStuck = 5;
@@ -86,6 +89,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         Check("API tokens", NodeAlerts.TokenExpiring, () => _found.AddRange(_tokens.Find()));
         Check("workers", WorkerQuarantined, LookAtWorkers);
         Check("namespaces", NamespaceFull, LookAtNamespaces);
+        Check("calendars", CalendarExpiring, LookAtCalendars);
 
         // If a check threw an exception, keep its firing alerts from resolving, because their conditions were not
         // evaluated.
@@ -120,6 +124,16 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             _found.Add(new DetectedAlert(new AlertKey(space, NamespaceFull, ""), 0));
         }
     }
+
+    private void LookAtCalendars() => _found.AddRange(node.Host.Read(static engine =>
+    {
+        var today = (engine.EpochUnixMs + engine.Clock.NowMs) / TimeSpan.MillisecondsPerDay;
+        return engine.Calendars.List()
+            .Where(calendar => calendar.LastDay > 0 && calendar.LastDay - today < CalendarDaysMin
+                && engine.Calendars.UsersOf(calendar.Namespace, calendar.Name, 0).Count > 0)
+            .Select(static each => new DetectedAlert(new AlertKey(each.Namespace, CalendarExpiring, each.Name), 0))
+            .ToArray();
+    }));
 
     /// <summary>
     /// Deduplicates the alerts and keeps up to 100 per kind and namespace, replacing the rest with a count. Keeps fewer

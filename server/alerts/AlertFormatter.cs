@@ -101,6 +101,10 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 $"Schedule '{what}' was due {times.Since(alert.SinceMs)} ago, and has not succeeded. {alert.Cause}",
                 alert.UntilMs > times.NowMs ? $"Its run will be retried until {times.At(alert.UntilMs)}." : "",
                 ShellCommand.For(what, space, "schedule runs")),
+            CalendarExpiring => (
+                $"Calendar '{what}' has no date {AlertEvaluator.CalendarDaysMin} or more days ahead. Add holidays.",
+                "Its schedules keep running, but treat later holidays as business days.",
+                ShellCommand.For(what, space, "calendar get")),
             BatchOpen => (
                 $"Batch '{what}' has been open for {times.Since(alert.SinceMs)} since its last job.{alert.Cause}",
                 "Its jobs run normally, but its follow-up jobs do not start until it is closed.",

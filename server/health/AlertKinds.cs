@@ -89,6 +89,13 @@ internal static class AlertKinds
     /// </remarks>
     public const string ScheduleLate = "SCHEDULE_LATE";
 
+    /// <summary>The last date of a calendar that schedules use is less than 30 days away, or has passed.</summary>
+    /// <remarks>
+    /// Add the next holidays with <c>schedctl calendar put NAME --add --date DATE</c> or <c>--from-ics FILE</c>. A
+    /// calendar without dates raises no alert.
+    /// </remarks>
+    public const string CalendarExpiring = "CALENDAR_EXPIRING";
+
     /// <summary>A batch is still open more than an hour after its last job was added.</summary>
     /// <remarks>
     /// The message names the client that opened the batch. If that program crashed, restart it: it continues the same
@@ -142,6 +149,7 @@ internal static class AlertKinds
         new(JobsReleased, AlertSeverity.Warning, AlertSubject.JobType),
         new(JobsSnoozedTooLong, AlertSeverity.Info, AlertSubject.JobType),
         new(ScheduleLate, AlertSeverity.Warning, AlertSubject.Schedule),
+        new(CalendarExpiring, AlertSeverity.Warning, AlertSubject.Calendar),
         new(BatchOpen, AlertSeverity.Info, AlertSubject.Batch),
         new(BatchFailed, AlertSeverity.Warning, AlertSubject.Batch) { HasFailedJobs = true },
         new(FollowUpRejected, AlertSeverity.Warning, AlertSubject.Job),

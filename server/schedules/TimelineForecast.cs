@@ -32,7 +32,7 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
     private readonly List<TimelineRun> _running = [];
     private readonly List<TimelineRun> _coming = [];
     private readonly List<(TimelineSchedule Schedule, OccurrenceEntry Line)> _ended = [];
-    private readonly List<(TimelineSchedule Schedule, long AfterMs)> _asked = [];
+    private readonly List<(TimelineSchedule Schedule, long AfterMs, CalendarView? Calendar)> _asked = [];
 
     /// <param name="askCalendar">Runs one calendar query, scheduled fairly with other callers.</param>
     /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
@@ -82,8 +82,11 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
                 IsPaused = view.IsPaused,
                 Reason = view.IsPaused ? Paused("it", view.Note) : queue.Reason,
             };
+
+            // A calendar may have moved a run into the window. Only the run's record has its due time.
             _ended.AddRange(view.RecentRuns
-                .Where(line => line.State != RunState.None && line.FirstMs >= fromMs && line.FirstMs < toMs)
+                .Where(line => line.State != RunState.None
+                    && (view.MovesOccurrences || (line.FirstMs >= fromMs && line.FirstMs < toMs)))
                 .Select(line => (schedule, line)));
             foreach (var seq in view.Runs)
             {
@@ -126,10 +129,14 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
 
         // Compute more fire times only if the schedule's runs take long enough to delay other runs. A schedule with a
         // fixed delay has at most one planned occurrence, and none while a run is live, so it never overlaps itself.
-        var comesOften = schedule.RunMs >= LongMs && view.Armed.Count > 1 && view.Armed[^1].DueMs < toMs;
+        var comesOften = schedule.RunMs >= LongMs && view.Armed.Count > (view.MovesOccurrences ? 0 : 1)
+            && view.Armed[^1].DueMs < toMs;
         if (toMs > _nowMs && (view.IsPaused || comesOften))
         {
-            _asked.Add((schedule, view.Armed.Count == 0 ? _nowMs : view.Armed[^1].FireTimeMs));
+            var afterMs = view.Armed.Count == 0 ? _nowMs
+                : view.MovesOccurrences ? view.Armed[^1].DueMs
+                : view.Armed[^1].FireTimeMs;
+            _asked.Add((schedule, afterMs, view.Calendar));
         }
     }
 
@@ -142,7 +149,7 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
         var (found, budget) = (new List<TimelineRun>(), new StepBudget(ScheduleTimesValidator.StepsMax));
         try
         {
-            foreach (var ((schedule, afterMs), record) in _asked.Zip(definitions))
+            foreach (var ((schedule, afterMs, calendar), record) in _asked.Zip(definitions))
             {
                 if (record.Template is not { } template)
                 {
@@ -151,9 +158,10 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
 
                 schedule.Overlap = template.Rules.Overlap;
                 var times = ScheduleTimesReader.Read(
-                    ScheduleSpec.Parser.ParseFrom(template.Definition.Span), zones, budget);
+                    ScheduleSpec.Parser.ParseFrom(template.Definition.Span), zones, budget,
+                    CalendarCodec.Compile(calendar));
                 for (var unixMs = epochUnixMs + afterMs;
-                    times.TryNext(unixMs, out unixMs) && unixMs < epochUnixMs + toMs;)
+                    times.TryNextMoved(unixMs, out unixMs) && unixMs < epochUnixMs + toMs;)
                 {
                     found.Add(new TimelineRun(schedule, unixMs - epochUnixMs));
                     if (schedule.Reason.Length > 0 && unixMs >= epochUnixMs + fromMs)

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using Sched.Calendar;
+using Sched.Cli.Calendars;
 using Sched.Cli.Import;
 
 namespace Sched.Cli.Schedules;
 
-/// <summary><c>schedule explain</c>: shows when a definition fires, and why. Works offline.</summary>
+/// <summary><c>schedule explain</c>: shows when a definition fires, and why.</summary>
 internal sealed class ExplainCommand
 {
     // The maximum number of rows to print. More would be of no use in a terminal, a pager or a diff.
@@ -116,6 +117,7 @@ internal sealed class ExplainCommand
         HelpName = "FILE",
     };
 
+    private readonly CalendarOptions _calendar = new();
     private readonly GlobalOptions _globals;
     private readonly CliEnvironment _environment;
 
@@ -128,18 +130,47 @@ internal sealed class ExplainCommand
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var explain = new ExplainCommand(globals, environment);
-        var command = new Command("explain", "Shows when a definition fires, and why. Works offline.");
+        var command = new Command(
+            "explain", "Shows when a definition fires, and why. Works offline, except to fetch a calendar.");
         command.AddOptions(
             explain._cron, explain._every, explain._fixedDelay, explain._everyDays, explain._at, explain._rrule,
             explain._file, explain._exclude, explain._zone, explain._name, explain._from, explain._to, explain._gap,
-            explain._overlap, explain._all, explain._zoneData, explain._diff);
-        command.SetAction(explain.Run);
+            explain._overlap, explain._all, explain._zoneData, explain._diff, explain._calendar.Name,
+            explain._calendar.Policy);
+        command.SetAction(explain.RunAsync);
         return command;
     }
 
-    private int Run(ParseResult parsed)
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken stop)
     {
-        var definition = Definition(parsed);
+        var definition = await WithCalendarAsync(parsed, Definition(parsed), stop);
+        var other = parsed.GetValue(_diff) is { } file && !file.EndsWith(".nzd", StringComparison.Ordinal)
+            ? await WithCalendarAsync(parsed, FromFile(file, parsed), stop)
+            : null;
+        return Run(parsed, definition, other);
+    }
+
+    // Fetches the schedule's calendar from the cluster, unless the file declares it.
+    private async Task<ScheduleDefinition> WithCalendarAsync(
+        ParseResult parsed, ScheduleDefinition definition, CancellationToken stop)
+    {
+        if (definition.CalendarName.Length == 0 || definition.Calendar is not null)
+        {
+            return definition is { Calendar: null, NonBusinessDay: not NonBusinessDayPolicy.Skip }
+                ? throw new UsageException("Moving runs requires a calendar. Add --calendar NAME.")
+                : definition;
+        }
+
+        using var context = new CommandContext(parsed, _globals, _environment);
+        var isOwn = definition.Namespace == parsed.GetValue(_globals.Namespace);
+        var calendar = await CalendarCommands.GetAsync(
+            context, isOwn ? context.RequestedNamespace : definition.Namespace, definition.CalendarName, stop);
+        return definition with { Calendar = BusinessCalendar.Parse(calendar.Spec.Dates, calendar.Spec.Weekend) };
+    }
+
+    // 'other' is the definition to compare with; null unless --diff names a YAML file.
+    private int Run(ParseResult parsed, ScheduleDefinition definition, ScheduleDefinition? other)
+    {
         ForeignCronDetector.Warn(
             definition.Specs.OfType<CronSpec>().Select(static spec => spec.Pattern), _environment,
             parsed.GetValue(_globals.Output) == OutputFormat.Json);
@@ -149,8 +180,8 @@ internal sealed class ExplainCommand
         var to = Occurrence("--to", parsed.GetValue(_to)!, compiled);
         using var writer = new ExplainWriter(
             _environment.Out, parsed.GetValue(_globals.Output) == OutputFormat.Json);
-        var rows = parsed.GetValue(_diff) is { } other
-            ? Changes(parsed, compiled, other, from, to)
+        var rows = parsed.GetValue(_diff) is { } file
+            ? Changes(compiled, Ready(parsed, other ?? definition, other is null ? ReadZones(file) : zones), from, to)
             : compiled.Explain(from, to, parsed.GetValue(_all)).Select(static row => (row, (string?)null));
         if (parsed.GetValue(_diff) is null && parsed.GetValue(_globals.Output) != OutputFormat.Json)
         {
@@ -179,16 +210,10 @@ internal sealed class ExplainCommand
         return ExitCodes.Ok;
     }
 
-    private IEnumerable<(Explanation Row, string? Change)> Changes(
-        ParseResult parsed, CompiledSchedule before, string other, long from, long to)
-    {
-        var isZones = other.EndsWith(".nzd", StringComparison.Ordinal);
-        var zones = ReadZones(isZones ? other : parsed.GetValue(_zoneData));
-        var definition = isZones ? Definition(parsed) : FromFile(other, parsed);
-        var after = Ready(parsed, definition, zones);
-        return ExplainDiff.Of(before.Explain(from, to, all: false), after.Explain(from, to, all: false))
+    private static IEnumerable<(Explanation Row, string? Change)> Changes(
+        CompiledSchedule before, CompiledSchedule after, long from, long to) =>
+        ExplainDiff.Of(before.Explain(from, to, all: false), after.Explain(from, to, all: false))
             .Select(static change => (change.Row, (string?)change.Change));
-    }
 
     private ScheduleDefinition Definition(ParseResult parsed)
     {
@@ -264,6 +289,13 @@ internal sealed class ExplainCommand
         Exclusions = parsed.GetValue(_exclude) is { Length: > 0 } dates
             ? [.. dates.Select(static date => ParseOption("--exclude", () => DateRange.Parse(date)))]
             : definition.Exclusions,
+        CalendarName = parsed.GetValue(_calendar.Name) ?? definition.CalendarName,
+        Calendar = parsed.GetValue(_calendar.Name) is { } name && name != definition.CalendarName
+            ? null
+            : definition.Calendar,
+        NonBusinessDay = parsed.GetValue(_calendar.Policy) is { } policy ? PolicyText.NonBusinessDay((int)policy)
+            : parsed.GetValue(_calendar.Name) is "" ? NonBusinessDayPolicy.Skip
+            : definition.NonBusinessDay,
     };
 
     private CompiledSchedule Ready(ParseResult parsed, ScheduleDefinition definition, ZoneData zones)

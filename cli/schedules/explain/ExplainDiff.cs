@@ -32,5 +32,5 @@ internal static class ExplainDiff
     }
 
     private static int Compare(in Explanation one, in Explanation other) =>
-        one.FireTimeMs!.Value.CompareTo(other.FireTimeMs!.Value);
+        (one.MovedToMs ?? one.FireTimeMs!.Value).CompareTo(other.MovedToMs ?? other.FireTimeMs!.Value);
 }

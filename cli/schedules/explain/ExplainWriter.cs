@@ -32,7 +32,8 @@ internal sealed class ExplainWriter(TextWriter writer, bool isJson) : IDisposabl
         {
             var mark = change switch { null => "", "added" => "+ ", _ => "- " };
             var remark = row.Fires ? "" : "  (does not fire)";
-            Line($"{mark}{fireTime ?? "-",-24}  {local,-29}  {reason}{remark}");
+            var target = row.MovedToMs is { } targetMs ? $" to {Clock(targetMs)}Z" : "";
+            Line($"{mark}{fireTime ?? "-",-24}  {local,-29}  {reason}{target}{remark}");
             return;
         }
 
@@ -43,7 +44,10 @@ internal sealed class ExplainWriter(TextWriter writer, bool isJson) : IDisposabl
         var known = row.FireTimeMs is { } ms
             ? $"\"scheduled_fire_time\":\"{TimeText.Show(DateTimeOffset.FromUnixTimeMilliseconds(ms))}\","
             : "";
-        Line($"{{{known}\"local\":\"{local}\",\"reason\":\"{reason}\"{fires}{changed}}}");
+        var moved = row.MovedToMs is { } movedMs
+            ? $",\"moved_to\":\"{TimeText.Show(DateTimeOffset.FromUnixTimeMilliseconds(movedMs))}\""
+            : "";
+        Line($"{{{known}\"local\":\"{local}\",\"reason\":\"{reason}\"{moved}{fires}{changed}}}");
     }
 
     public void Dispose()

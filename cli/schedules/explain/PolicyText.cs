@@ -23,5 +23,8 @@ internal static class PolicyText
         _ => throw new UsageException($"dst_repeat: '{text}' is not a valid policy. Use auto, first, last or both."),
     };
 
+    /// <summary>Converts a policy's number in the API, where 0 means the default.</summary>
+    public static NonBusinessDayPolicy NonBusinessDay(int number) => (NonBusinessDayPolicy)Math.Max(0, number - 1);
+
     public static string Show(Reason reason) => JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString());
 }

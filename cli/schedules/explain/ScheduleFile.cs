@@ -1,13 +1,14 @@
 using System.Text;
 using Sched.Calendar;
+using Sched.Cli.Calendars;
 using Sched.V1;
 using Sched.Wire.Api.Json;
 
 namespace Sched.Cli.Schedules;
 
 /// <summary>
-/// Reads schedule timing from a YAML file that contains either a <c>schedules</c> list or a single schedule. Other
-/// fields are ignored.
+/// Reads schedule timing from a YAML file that contains either a <c>schedules</c> list or a single schedule. A
+/// schedule gets its calendar's days if the file declares them. Other fields are ignored.
 /// </summary>
 internal static class ScheduleFile
 {
@@ -30,7 +31,8 @@ internal static class ScheduleFile
     public static IReadOnlyList<ScheduleDefinition> Parse(string text, string defaultNamespace)
     {
         var schedules = new List<ScheduleDefinition>();
-        foreach (var document in YamlReader.Read(text))
+        YamlNode[] documents = [.. YamlReader.Read(text)];
+        foreach (var document in documents)
         {
             if (document is not YamlMap map)
             {
@@ -39,7 +41,7 @@ internal static class ScheduleFile
 
             var list = map["schedules"] switch
             {
-                null => [map],
+                null => map["calendars"] is null ? [map] : [],
                 YamlList found => found.Items,
                 var other => throw new UsageException($"Line {other.Line}: 'schedules' must be a list."),
             };
@@ -48,7 +50,14 @@ internal static class ScheduleFile
                 : throw new UsageException($"Line {item.Line}: expected a schedule mapping, not {item.Kind}.")));
         }
 
-        return schedules;
+        var calendars = ManifestCalendar.Read(documents, defaultNamespace);
+        return schedules.ConvertAll(schedule => schedule with
+        {
+            Calendar = calendars.Find(each => each.Namespace == schedule.Namespace
+                && each.Spec.Name == schedule.CalendarName)?.Spec is { } spec
+                ? BusinessCalendar.Parse(spec.Dates, spec.Weekend)
+                : null,
+        });
     }
 
     private static ScheduleDefinition Read(YamlMap map, string defaultNamespace)
@@ -65,6 +74,8 @@ internal static class ScheduleFile
                 Zone = times.TimeZone.Length == 0 ? "UTC" : times.TimeZone,
                 Specs = [.. Specs(times)],
                 Exclusions = [.. times.Exclude.Select(DateRange.Parse)],
+                CalendarName = times.Calendar,
+                NonBusinessDay = PolicyText.NonBusinessDay((int)times.NonBusinessDay),
                 Gap = times.DstGap == 0 ? null : (GapPolicy)times.DstGap,
                 DstRepeat = times.DstRepeat == 0 ? OverlapPolicy.Auto : (OverlapPolicy)times.DstRepeat,
                 StartMs = times.Start?.ToDateTimeOffset().ToUnixTimeMilliseconds(),

@@ -64,7 +64,7 @@ internal static class ScheduleCommands
             }
         }
         catch (SchedException e) when (e.Fields.Count > 0 || e.Reason is ErrorReasons.EtagMismatch
-            or ErrorReasons.QueueNotFound)
+            or ErrorReasons.QueueNotFound or ErrorReasons.CalendarNotFound)
         {
             // Redirect back to the form, which validates the definition again and shows this error next to the field.
         }

@@ -29,6 +29,8 @@ public sealed class ScheduleForm
         (Present, Fields) = (present, fields);
         var (times, job, rules) = (present.Times, present.Job, present.Policy);
         var (before, when) = (RecurrenceText.Of(times), RecurrenceForm.Read(fields, RecurrenceText.Of(times), today));
+        var calendar = fields.Text("calendar", times.Calendar ?? "");
+        var policy = fields.Choice("non_business_day", PolicyOf(times));
         Result = present with
         {
             Name = IsNew ? fields.Text("name", "") : present.Name,
@@ -37,6 +39,11 @@ public sealed class ScheduleForm
             {
                 TimeZone = fields.Text("time_zone", times.TimeZone),
                 Exclude = fields.Read("except", times.Exclude, static dates => string.Join(", ", dates), ReadDates),
+                Calendar = calendar,
+                NonBusinessDay = policy == NonBusinessDayPolicy.Skip && calendar.Length == 0 ? null
+                    : policy != PolicyOf(times) ? policy
+                    : calendar.Length == 0 ? null
+                    : times.NonBusinessDay,
             },
             Job = job with
             {
@@ -97,6 +104,8 @@ public sealed class ScheduleForm
         AddIf("--timezone", times.TimeZone, IsNew ? "UTC" : Present.Times.TimeZone);
         var exclude = string.Join('\n', times.Exclude);
         AddIf("--exclude", exclude, string.Join('\n', Present.Times.Exclude));
+        AddIf("--calendar", times.Calendar ?? "", Present.Times.Calendar ?? "");
+        AddIf("--non-business-day", WordOf(PolicyOf(times)), WordOf(PolicyOf(Present.Times)));
         AddIf("--type", job.Type, Present.Job.Type);
         AddIf("--queue", job.Queue, Present.Job.Queue);
         AddIf("--payload", TextOf(job.Payload), TextOf(Present.Job.Payload));
@@ -126,6 +135,9 @@ public sealed class ScheduleForm
             case ErrorReasons.EtagMismatch:
                 Fields.Reject("name", "A schedule with this name already exists. Choose another name.");
                 break;
+            case ErrorReasons.CalendarNotFound:
+                Fields.Reject("calendar", rejection.Message);
+                break;
             case ErrorReasons.QueueNotFound:
                 Fields.Reject("queue", rejection.Message);
                 break;
@@ -147,6 +159,8 @@ public sealed class ScheduleForm
     {
         "times.time_zone" => "time_zone",
         "times.exclude" => "except",
+        "times.calendar" => "calendar",
+        "times.non_business_day" => "non_business_day",
         "name" => "name",
         "job.type" => "type",
         "job.queue" => "queue",
@@ -158,6 +172,9 @@ public sealed class ScheduleForm
         _ when path.StartsWith("times", StringComparison.Ordinal) => "when",
         _ => Other,
     };
+
+    private static NonBusinessDayPolicy PolicyOf(ScheduleTimes times) =>
+        times.NonBusinessDay ?? NonBusinessDayPolicy.Skip;
 
     private static (bool IsCorrect, IReadOnlyList<string> Dates) ReadDates(string text) =>
         (true, text.Split([',', ' ', '\n'], StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries));

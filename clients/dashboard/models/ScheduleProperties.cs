@@ -14,9 +14,9 @@ public static class ScheduleProperties
     {
         var (times, rules, job) = (schedule.Times, schedule.Policy, schedule.Job);
         yield return ("Pattern", $"{RecurrenceText.Of(times)}, {times.TimeZone}");
-        if (times.Exclude.Count > 0)
+        foreach (var line in ExceptionsOf(times))
         {
-            yield return ("Excluded dates", string.Join(", ", times.Exclude));
+            yield return line;
         }
 
         yield return ("Runs", $"{job.Type} in {(job.Queue.Length == 0 ? "default" : job.Queue)}");
@@ -72,6 +72,22 @@ public static class ScheduleProperties
         if (schedule.Labels is { Count: > 0 } labels)
         {
             yield return ("Labels", string.Join(", ", labels.Select(static label => $"{label.Key}={label.Value}")));
+        }
+    }
+
+    private static IEnumerable<(string Name, string Text)> ExceptionsOf(ScheduleTimes times)
+    {
+        if (times.Exclude.Count > 0)
+        {
+            yield return ("Excluded dates", string.Join(", ", times.Exclude));
+        }
+
+        if (times.Calendar is { } calendar)
+        {
+            yield return ("Calendar", calendar);
+            yield return ("Non-business days", times.NonBusinessDay is null or NonBusinessDayPolicy.Skip ? "skipped"
+                : times.NonBusinessDay == NonBusinessDayPolicy.Next ? "runs on the next business day"
+                : "runs on the previous business day");
         }
     }
 }

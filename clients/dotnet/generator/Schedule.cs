@@ -23,6 +23,8 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
 
     private bool IsMixed { get; set; }
 
+    private string? CalendarFault { get; set; }
+
     private string[] Cron => Delay is null ? Patterns.Split(Line) : [];
 
     /// <summary>Combines the attributes of a class into one schedule. Returns null if the class has none.</summary>
@@ -31,7 +33,7 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
         var delay = type.GetAttributes()
             .FirstOrDefault(static each => each.AttributeClass?.ToDisplayString() == AttributePlacement.FixedDelay);
         return delay?.ConstructorArguments is [var text]
-            ? new Schedule("", "UTC", delay.NamedArguments.FirstOrDefault().Value.Value as string)
+            ? new Schedule("", "UTC", ValueOf(delay, nameof(LateAfter)) as string)
             {
                 Delay = text.Value as string ?? "",
                 IsMixed = OfCron(type) is not null,
@@ -41,13 +43,14 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
 
     private static Schedule? OfCron(INamedTypeSymbol type)
     {
-        Schedule[] all = [.. type.GetAttributes()
-            .Where(static each => each.AttributeClass?.ToDisplayString() == AttributePlacement.Cron)
+        AttributeData[] attributes = [.. type.GetAttributes()
+            .Where(static each => each.AttributeClass?.ToDisplayString() == AttributePlacement.Cron)];
+        Schedule[] all = [.. attributes
             .Select(static each => each.ConstructorArguments is [var pattern, var zone]
                 ? new Schedule(
                     pattern.Value as string ?? "",
                     zone.Value as string ?? "",
-                    each.NamedArguments.FirstOrDefault().Value.Value as string)
+                    ValueOf(each, nameof(LateAfter)) as string)
                 : null)
             .OfType<Schedule>()];
         return all.Length == 0 ? null : new Schedule(
@@ -55,8 +58,21 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
             Join(all.Select(static each => each.Zone).Distinct()),
             all.Any(static each => each.LateAfter is not null)
                 ? Join(all.Select(static each => each.LateAfter).OfType<string>().Distinct())
-                : null);
+                : null)
+        {
+            CalendarFault = (CountOf("Calendar"), CountOf("NonBusinessDay")) switch
+            {
+                ( > 1, _) or (_, > 1) => "It has two values for Calendar or NonBusinessDay. Keep one.",
+                (0, 1) => "NonBusinessDay requires a calendar. Set Calendar.",
+                _ => null,
+            },
+        };
+
+        int CountOf(string name) => attributes.Select(each => ValueOf(each, name)).OfType<object>().Distinct().Count();
     }
+
+    private static object? ValueOf(AttributeData attribute, string name) =>
+        attribute.NamedArguments.FirstOrDefault(each => each.Key == name).Value.Value;
 
     /// <summary>Returns the validation error; null if the cluster will accept the schedule.</summary>
     public string? Fault()
@@ -79,6 +95,7 @@ internal sealed record Schedule(string Patterns, string Zone, string? LateAfter)
         }
 
         return IsMixed ? "It has both [Cron] and [FixedDelay]. Remove one."
+            : CalendarFault is not null ? CalendarFault
             : Zone.Contains(Line) ? "It has two time zones. Use the same one in each [Cron]."
             : LateAfter?.Contains(Line) is true ? "It has two values for LateAfter. Keep one."
             : LateAfter is not null && !DurationFormat.TryParse(LateAfter, out _)

@@ -203,4 +203,10 @@ public static class ErrorReasons
 
     /// <summary>A record that the request needs is corrupt in the leader's store.</summary>
     public const string RecordCorrupt = "RECORD_CORRUPT";
+
+    /// <summary>The namespace has no calendar with this name.</summary>
+    public const string CalendarNotFound = "CALENDAR_NOT_FOUND";
+
+    /// <summary>The calendar cannot be deleted because schedules use it.</summary>
+    public const string CalendarInUse = "CALENDAR_IN_USE";
 }

@@ -48,6 +48,7 @@ public sealed partial class SchedClient : IDisposable
         _isOwner = isOwner;
         Namespace = namespaceName;
         Schedules = new ScheduleClient(core, namespaceName);
+        Calendars = new CalendarClient(core, namespaceName);
         Admin = new SchedAdmin(core, namespaceName);
         BulkOperations = new BulkOperationClient(core, namespaceName);
         Batches = new BatchClient(core, namespaceName);
@@ -61,6 +62,9 @@ public sealed partial class SchedClient : IDisposable
 
     /// <summary>Creates, reads and changes schedules: jobs that recur.</summary>
     public ScheduleClient Schedules { get; }
+
+    /// <summary>Manages the calendars of non-business days that schedules share.</summary>
+    public CalendarClient Calendars { get; }
 
     /// <summary>Manages queues and reports the cluster's status.</summary>
     public SchedAdmin Admin { get; }

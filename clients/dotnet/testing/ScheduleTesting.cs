@@ -27,10 +27,15 @@ public static class ScheduleTesting
         /// <param name="from">The start of the range, inclusive.</param>
         /// <param name="to">The end of the range, exclusive.</param>
         /// <returns>The times in order, each with the offset of the schedule's zone.</returns>
-        /// <exception cref="ArgumentException">The schedule is not valid.</exception>
+        /// <exception cref="ArgumentException">The schedule is not valid, or has a calendar.</exception>
         public IEnumerable<DateTimeOffset> Between(DateTimeOffset from, DateTimeOffset to)
         {
             ArgumentNullException.ThrowIfNull(times);
+            if (times.Calendar is { } name)
+            {
+                throw new ArgumentException($"The schedule uses calendar '{name}'. Pass it as the third argument.");
+            }
+
             try
             {
                 return ScheduleTimesReader.Read(times.Proto, "default/test", ZoneData.Embedded)
@@ -42,6 +47,41 @@ public static class ScheduleTesting
             {
                 throw new ArgumentException(e.Message, e);
             }
+        }
+
+        /// <summary>Lists the times at which a schedule with a calendar is due, once its runs are moved.</summary>
+        /// <param name="from">The start of the range, inclusive.</param>
+        /// <param name="to">The end of the range, exclusive.</param>
+        /// <param name="calendar">The calendar that the schedule names.</param>
+        /// <returns>The times in order, each with the offset of the schedule's zone.</returns>
+        /// <exception cref="ArgumentException">The schedule or the calendar is invalid, or they differ.</exception>
+        public IEnumerable<DateTimeOffset> Between(DateTimeOffset from, DateTimeOffset to, CalendarDefinition calendar)
+        {
+            ArgumentNullException.ThrowIfNull(times);
+            ArgumentNullException.ThrowIfNull(calendar);
+            if (times.Calendar != calendar.Name)
+            {
+                throw new ArgumentException($"The schedule does not use calendar '{calendar.Name}'.", nameof(calendar));
+            }
+
+            try
+            {
+                var days = BusinessCalendar.Parse(calendar.Dates, calendar.ToProto().Weekend);
+                return DueTimes(
+                    ScheduleTimesReader.Read(times.Proto, "default/test", ZoneData.Embedded, null, days), from, to);
+            }
+            catch (CalendarException e)
+            {
+                throw new ArgumentException(e.Message, e);
+            }
+        }
+    }
+
+    private static IEnumerable<DateTimeOffset> DueTimes(CompiledSchedule times, DateTimeOffset from, DateTimeOffset to)
+    {
+        for (var ms = MsOf(from) - 1; times.TryNextMoved(ms, out ms) && ms < MsOf(to);)
+        {
+            yield return times.LocalTimeOf(ms);
         }
     }
 

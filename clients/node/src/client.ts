@@ -1,4 +1,5 @@
 import { Batch } from "./batch.js";
+import { Calendars } from "./calendars.js";
 import { type DefinitionServices, JobDefinition } from "./definition.js";
 import { JobHandle } from "./handle.js";
 import type { Serialized } from "./json.js";
@@ -53,6 +54,8 @@ const schedOptions = fields({
 
 /** A client of a Sched cluster, and the registry of an application's jobs. It does not need to be closed. */
 export class Sched {
+  /** The calendars of non-business days that schedules share. */
+  readonly calendars: Calendars;
   readonly #transport: Transport;
   readonly #services: DefinitionServices;
   readonly #name: string | undefined;
@@ -77,6 +80,7 @@ export class Sched {
       submitter: new Submitter(this.#transport),
       declareSchedule: (schedule) => this.#declare(schedule),
     };
+    this.calendars = new Calendars(this.#transport);
     this.#name = name;
     this.#logger = guarded(logger);
   }

@@ -1,4 +1,5 @@
 export type { Batch, BatchInfo, BatchState } from "./batch.js";
+export type { CalendarInfo, CalendarOptions, Calendars, Weekday } from "./calendars.js";
 export { Sched, type SchedOptions } from "./client.js";
 export type { JobDefinition } from "./definition.js";
 export {

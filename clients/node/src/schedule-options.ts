@@ -34,6 +34,10 @@ export type ScheduleOptions = Optional<{
   at: OneOrMany<Time>;
   /** Local dates or ranges without runs, such as `2031-12-24/2031-12-26`. */
   exclude: OneOrMany<string>;
+  /** The name of a calendar of non-business days; see `Sched.calendars`. */
+  calendar: string;
+  /** Skips a run on a non-business day, or moves it to the next or previous business day. Default: `SKIP`. */
+  nonBusinessDay: "SKIP" | "NEXT" | "PREVIOUS";
   /** An IANA time zone. Default: UTC. */
   timeZone: string;
   /** What happens to local times that a clock change skips. */
@@ -87,6 +91,8 @@ export const scheduleOptions = message({
   rrule: list(text),
   at: list(time),
   exclude: list(text),
+  calendar: text,
+  nonBusinessDay: text,
   timeZone: text,
   dstGap: text,
   dstRepeat: text,

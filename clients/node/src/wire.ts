@@ -1,5 +1,6 @@
 // The JSON of the HTTP API, as far as this package reads it. Responses omit fields that are empty, 0 or false.
 import type { BatchState } from "./batch.js";
+import type { Weekday } from "./calendars.js";
 import type { JobState } from "./handle.js";
 
 export interface WireError {
@@ -55,6 +56,16 @@ export interface WireBatch {
   unfinished?: string;
   finished?: { state: JobState; count?: string }[];
   failed?: boolean;
+}
+
+export interface WireCalendar {
+  name: string;
+  dates?: string[];
+  weekend: (Weekday | "none")[];
+  description?: string;
+  last_date?: string;
+  schedule_count?: number;
+  schedules?: string[];
 }
 
 export interface WireLease {

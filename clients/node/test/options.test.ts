@@ -214,7 +214,7 @@ describe("job options", { concurrency: 4 }, () => {
   });
 });
 
-const SCHEDULE: Complete<Omit<ScheduleOptions, "fixedDelay">> = {
+const SCHEDULE: Complete<Omit<ScheduleOptions, "fixedDelay" | "calendar" | "nonBusinessDay">> = {
   cron: ["@yearly", "@monthly"],
   every: "90h",
   phase: new Date(FUTURE),
@@ -282,7 +282,8 @@ it("every field of the protocol has an option", async () => {
 
   assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob), []);
   assert.deepEqual(missing("RetryPolicy", OPTIONS.retry, "delays"), []);
-  assert.deepEqual(missing("ScheduleSpec", SCHEDULE, "fixed_delay", "name", "times", "policy"), []);
+  const testedAlone = ["fixed_delay", "calendar", "non_business_day"];
+  assert.deepEqual(missing("ScheduleSpec", SCHEDULE, ...testedAlone, "name", "times", "policy"), []);
 
   // Only an outbox needs versions.
   assert.deepEqual(missing("UniqueKey", {}, "key", "scope", "on_conflict", "version"), []);

@@ -153,7 +153,7 @@ internal sealed class QuartzTrigger(ITrigger trigger, IJobDetail detail)
 
     private string? WhyUnsupported(RetryPolicy retry) =>
         trigger.NextFireTimeUtc is null ? "It has no next fire time."
-        : trigger.CalendarName is { } name ? $"It has the calendar '{name}'. Create a schedule with Exclude dates."
+        : trigger.CalendarName is { } name ? $"It has the calendar '{name}'. Recreate it with schedctl calendar put."
         : !trigger.PreferredNode.IsNone ? "It has a preferred node. Use a queue that only that node works on."
         : trigger.RetryAttempt > 0 ? "It is waiting for a retry. Let Quartz.NET finish the retry first."
         : detail.PersistJobDataAfterExecution ? "Its job persists data between runs. Keep that data in your database."

@@ -10,6 +10,12 @@ public sealed class BusinessCalendar
     /// <summary>The maximum number of consecutive non-business days. It bounds how far an occurrence moves.</summary>
     public const int GapDaysMax = 366;
 
+    /// <summary>The weekend of a calendar in which every day of the week can be a business day.</summary>
+    public const string NoWeekend = "none";
+
+    // Indexed by DayOfWeek.
+    private static readonly string[] Days = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
+
     private readonly Exclusions _dates;
     private readonly bool[] _isWeekend = new bool[7];
 
@@ -45,6 +51,24 @@ public sealed class BusinessCalendar
 
     /// <summary>The last listed date; 0 if there is none.</summary>
     public int LastDay { get; }
+
+    /// <summary>Reads dates as <see cref="DateRange.Parse"/> does, and a weekend as in the API.</summary>
+    /// <exception cref="CalendarException">The calendar is invalid.</exception>
+    public static BusinessCalendar Parse(IEnumerable<string> dates, IReadOnlyList<string> weekend) => new(
+        [.. dates.Select(DateRange.Parse)],
+        NormalizeWeekend(weekend).Except([NoWeekend]).Select(static day => (DayOfWeek)Array.IndexOf(Days, day)));
+
+    /// <summary>Returns weekend days from MON to SUN, or only <see cref="NoWeekend"/>. Default: SAT and SUN.</summary>
+    /// <exception cref="CalendarException">A value is not a day.</exception>
+    public static string[] NormalizeWeekend(IReadOnlyList<string> weekend)
+    {
+        string[] given = [.. weekend.Select(static day => day.ToUpperInvariant())];
+        return given.Length == 0 ? ["SAT", "SUN"]
+            : given is [var only] && only.Equals(NoWeekend, StringComparison.OrdinalIgnoreCase) ? [NoWeekend]
+            : given.Except(Days).FirstOrDefault() is not { } unknown ? [.. Days[1..].Append(Days[0]).Intersect(given)]
+            : throw new CalendarException(
+                CalendarError.Invalid, "weekend", 0, $"'{unknown}' is not a day. Use MON to SUN, or only none.");
+    }
 
     /// <summary>Whether a day is neither a weekend day nor a listed date.</summary>
     public bool IsBusinessDay(int day) => !_isWeekend[EpochDays.Weekday(day)] && !_dates.TryFind(day, out _, out _);

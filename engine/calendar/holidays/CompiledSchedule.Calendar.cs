@@ -14,8 +14,8 @@ public sealed partial class CompiledSchedule
     private readonly long _timeOfDayMs;
 
     /// <summary>
-    /// The time to which the calendar moves an occurrence; its own time if it stays. All other methods take and return
-    /// unmoved times.
+    /// The time to which the calendar moves an occurrence; its own time if it stays. Except for
+    /// <see cref="TryNextMoved"/>, all other methods take and return unmoved times.
     /// </summary>
     public long MovedTo(long fireTimeMs)
     {
@@ -28,6 +28,29 @@ public sealed partial class CompiledSchedule
         var day = DayOf(fireTimeMs);
         var target = _nonBusinessDay == NonBusinessDayPolicy.Next ? _calendar.Next(day) : _calendar.Previous(day);
         return target == day ? fireTimeMs : InstantOfLocalMs((target * DayMs) + _timeOfDayMs);
+    }
+
+    /// <summary>Finds the first time after the given one at which a run is due, once occurrences are moved.</summary>
+    public bool TryNextMoved(long afterMs, out long movedMs)
+    {
+        // Earlier occurrences can be moved past the given time. Moving preserves their order.
+        var ms = afterMs;
+        while (_nonBusinessDay == NonBusinessDayPolicy.Next && TryPrevious(ms + 1, out var earlierMs)
+            && MovedTo(earlierMs) > afterMs)
+        {
+            ms = earlierMs - 1;
+        }
+
+        while (TryNext(ms, out ms))
+        {
+            if ((movedMs = MovedTo(ms)) > afterMs)
+            {
+                return true;
+            }
+        }
+
+        movedMs = 0;
+        return false;
     }
 
     private bool IsSkippedByCalendar(long occurrenceMs, ref int firstDay, ref int lastDay)

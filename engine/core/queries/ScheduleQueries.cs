@@ -241,6 +241,7 @@ public sealed class ScheduleQueries
             FinishedMs = history.FinishedMs,
             HasFixedDelay = row.HasFixedDelay,
             Calendar = _schedules.Calendars.Of(in row),
+            MovesOccurrences = row.MovesOccurrences,
             LateSinceMs = LateSince(in row),
             UsualRunMs = history.UsualRunMs,
             RecentRuns = row.History < 0 ? [] : _schedules.History.RecentOf(in row),

@@ -67,6 +67,30 @@ public sealed class AlertMonitorTests : IDisposable
     }
 
     [Fact]
+    public void A_calendar_in_use_has_an_alert_while_its_last_date_is_less_than_30_days_away()
+    {
+        var nowMs = _cluster.Leader.Host.Read(static engine => engine.EpochUnixMs + engine.Clock.NowMs);
+        var today = (int)(nowMs / TimeSpan.MillisecondsPerDay);
+        var rules = new SchedulePolicy { Calendar = "c" };
+        Assert.Empty(After(Put(today - 1)));
+
+        var schedule = new ScheduleSpec { Name = "s"u8.ToArray(), Job = new NewJob(), Rules = rules, IsPaused = true };
+        Assert.Equal(["CALENDAR_EXPIRING c"], After(new PutSchedules("default", ["q"], [schedule])));
+        Assert.Empty(After(Put(today + 30)));
+        Assert.Equal(["CALENDAR_EXPIRING c"], After(Put(today + 29)));
+        Assert.Empty(After(Put(0)));
+
+        static PutCalendar Put(int day) => new("default", "c", BitConverter.GetBytes(day)) { LastDay = day };
+
+        string[] After(Command command)
+        {
+            _cluster.Leader.Run(() => _cluster.Leader.Runtime.ProposeAsync("test", command));
+            _cluster.Leader.Rest(20 * Minute);
+            return [.. _cluster.Open];
+        }
+    }
+
+    [Fact]
     public void A_queue_without_workers_fires_one_alert_however_many_runs_are_missed()
     {
         var worker = Start("backup", TimeSpan.FromSeconds(2));

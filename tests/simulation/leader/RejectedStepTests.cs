@@ -42,7 +42,8 @@ public sealed class RejectedStepTests : IDisposable
         {
         }
 
-        public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
+        public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) =>
+            this;
 
         public int DayOf(long ms) => int.MinValue;
 

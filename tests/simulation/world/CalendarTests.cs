@@ -1,3 +1,4 @@
+using Google.Protobuf.WellKnownTypes;
 using Sched.Sdk;
 using Sched.Tests.Simulator;
 using Sched.Tests.Simulator.Plan;
@@ -103,7 +104,56 @@ public sealed class CalendarTests
         Assert.Equal(ErrorReasons.NeverFires, (await PutAsync(script, "0 9 * * SUN", default))?.Reason);
     });
 
+    [Fact]
+    public void A_backfill_of_a_moving_schedule_starts_one_run_per_business_day() =>
+        Simulator.World.Play(async script =>
+        {
+            await script.Client.Calendars.PutAsync(new() { Name = "c", Dates = ["2026-02-23"] });
+            Assert.Null(await PutAsync(script, "0 9 * * *", V1.NonBusinessDayPolicy.Next));
+            var ran = new List<int>();
+            _ = new JobWorker(script.WorkerOptions, (job, _) =>
+            {
+                ran.Add(job.ScheduledFireTime!.Value.Day);
+                return ValueTask.FromResult(JobResult.Success());
+            }).RunAsync(CancellationToken.None);
+
+            // The last weekend moves into the future, where the schedule itself runs it.
+            await ApiOf(script).BackfillScheduleAsync(new()
+            {
+                Name = "s",
+                OperationId = "b",
+                From = Sunday.AddDays(-10).ToTimestamp(),
+                To = Sunday.AddHours(-1).ToTimestamp(),
+            });
+            await PassAsync(TimeSpan.FromSeconds(10), script.Time);
+
+            Assert.Equal([20, 24, 25, 26, 27], ran);
+        });
+
+    [Theory]
+    [InlineData(V1.NonBusinessDayPolicy.Skip, 0)]
+    [InlineData(V1.NonBusinessDayPolicy.Next, 1)]
+    public void The_timeline_of_a_paused_schedule_uses_its_calendar(V1.NonBusinessDayPolicy policy, long runs) =>
+        Simulator.World.Play(async script =>
+        {
+            var api = ApiOf(script);
+            await api.PutCalendarAsync(NewCalendar("2026-03-01"));
+            Assert.Null(await PutAsync(script, "0 13 * * SUN", policy));
+            await script.Client.Schedules.PauseManyAsync(["s"]);
+
+            Assert.Equal((0L, runs), (await CountAsync(Sunday), await CountAsync(Monday)));
+
+            async Task<long> CountAsync(DateTimeOffset from)
+            {
+                var timeline = await api.GetScheduleTimelineAsync(
+                    new() { From = from.ToTimestamp(), To = from.AddHours(2).ToTimestamp() });
+                return timeline.Runs.Count + timeline.Others;
+            }
+        });
+
     private static V1.ScheduleService.ScheduleServiceClient ApiOf(ScriptContext script) => new(script.Client.Invoker);
+
+    private static Task PassAsync(TimeSpan delay, TimeProvider time) => Task.Delay(delay, time, CancellationToken.None);
 
     private static V1.PutCalendarRequest NewCalendar(params string[] dates) =>
         new() { Calendar = new() { Name = "c", Dates = { dates }, Weekend = { "none" } } };

@@ -27,6 +27,8 @@ internal sealed class FakeScheduleStore
     /// <summary>Namespaces to treat as missing. Any other namespace exists.</summary>
     public HashSet<string> MissingNamespaces { get; } = new(StringComparer.Ordinal);
 
+    public Dictionary<string, CalendarSpec> Calendars { get; } = [];
+
     public object Serve(FakeCall call) => call.Method switch
     {
         "PutSchedules" when MissingNamespaces.Contains(call.Request<PutSchedulesRequest>().Namespace) =>
@@ -39,6 +41,10 @@ internal sealed class FakeScheduleStore
             name, ScheduleState.Paused, call.Request<ChangeSchedulesRequest>().Note)),
         "ResumeSchedules" => Change(call, name => Move(name, ScheduleState.Active)),
         "ClaimScheduleSet" => Claim(call.Request<ClaimScheduleSetRequest>()),
+        "PutCalendar" => Put(call.Request<PutCalendarRequest>()),
+        "GetCalendar" => Calendars.TryGetValue(call.Request<CalendarRequest>().Name, out var calendar)
+            ? new CalendarInfo { Namespace = "default", Spec = calendar.Clone() }
+            : throw FakeCluster.Error(StatusCode.NotFound, "CALENDAR_NOT_FOUND"),
         "PutQueue" => new PutQueueResponse(),
         "DeleteSchedules" => Change(call, Delete),
         "ListScheduleChanges" => List(call.Request<ListScheduleChangesRequest>()),
@@ -46,6 +52,17 @@ internal sealed class FakeScheduleStore
         "UndoScheduleChanges" => Undo(call.Request<UndoScheduleChangesRequest>()),
         _ => throw FakeCluster.Error(StatusCode.Unimplemented, call.Method),
     };
+
+    private PutCalendarResponse Put(PutCalendarRequest request)
+    {
+        var known = Calendars.GetValueOrDefault(request.Calendar.Name);
+        if (!request.ValidateOnly)
+        {
+            Calendars[request.Calendar.Name] = request.Calendar;
+        }
+
+        return new PutCalendarResponse { Created = known is null, Unchanged = request.Calendar.Equals(known) };
+    }
 
     private ClaimScheduleSetResponse Claim(ClaimScheduleSetRequest request)
     {

@@ -23,10 +23,15 @@ internal sealed record AttributeSchedule(ScheduleTimes Times, TimeSpan? LateAfte
             return null;
         }
 
+        var policy = SharedValue(
+            all.Select(static each => each.NonBusinessDay == 0 ? null : $"{each.NonBusinessDay}"), "NonBusinessDay",
+            handler);
         var times = new ScheduleTimes
         {
             Cron = [.. all.Select(static each => each.Pattern)],
             TimeZone = SharedValue(all.Select(static each => each.TimeZone), "time zone", handler)!,
+            Calendar = SharedValue(all.Select(static each => each.Calendar), "Calendar", handler),
+            NonBusinessDay = policy is null ? null : Enum.Parse<NonBusinessDayPolicy>(policy),
         };
         return Of(handler, "Cron", times, SharedValue(all.Select(static each => each.LateAfter), "LateAfter", handler));
     }

@@ -33,4 +33,10 @@ public sealed class CronAttribute(string pattern, string timeZone = "UTC") : Att
     /// Default: as for <see cref="Sdk.SchedulePolicy.LateAfter"/>.
     /// </summary>
     public string? LateAfter { get; init; }
+
+    /// <summary>The name of a calendar of non-business days, which must exist. Default: none.</summary>
+    public string? Calendar { get; init; }
+
+    /// <summary>What happens on the non-business days of <see cref="Calendar"/>. Default: the run is skipped.</summary>
+    public Sdk.NonBusinessDayPolicy NonBusinessDay { get; init; }
 }

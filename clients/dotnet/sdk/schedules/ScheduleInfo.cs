@@ -202,4 +202,7 @@ public enum OccurrenceOutcome
     /// The occurrence was buffered until an earlier run finished, but a later occurrence replaced it.
     /// </summary>
     DroppedBuffer = 6,
+
+    /// <summary>The calendar moved the occurrence to the time of another one, and they started one run.</summary>
+    Merged = 7,
 }

@@ -90,6 +90,25 @@ public sealed record ScheduleTimes
     }
 
     /// <summary>
+    /// The name of a calendar in the schedule's namespace; see <see cref="CalendarClient"/>. Default: none.
+    /// </summary>
+    public string? Calendar
+    {
+        get => Proto.Calendar.OrNull();
+        init => Proto.Calendar = value ?? "";
+    }
+
+    /// <summary>
+    /// What happens on the non-business days of <see cref="Calendar"/>. Only a schedule with one time of day and no
+    /// jitter can move its runs. Default: <see cref="NonBusinessDayPolicy.Skip"/>.
+    /// </summary>
+    public NonBusinessDayPolicy? NonBusinessDay
+    {
+        get => Proto.NonBusinessDay == 0 ? null : (NonBusinessDayPolicy)Proto.NonBusinessDay;
+        init => Proto.NonBusinessDay = (V1.NonBusinessDayPolicy)(value ?? 0);
+    }
+
+    /// <summary>
     /// How to handle a local time that is skipped by a DST transition. Default: <see cref="DstGapPolicy.Shift"/> for
     /// <see cref="RRule"/>, otherwise <see cref="DstGapPolicy.NextValid"/>.
     /// </summary>

@@ -5,6 +5,7 @@ with ``python -m schedclient work app:sched``. See docs/develop/python.md.
 """
 
 from ._batches import AsyncBatch, Batch
+from ._calendars import AsyncCalendars, CalendarInfo, CalendarOptions, Calendars
 from ._clients import AsyncSched, Sched
 from ._definitions import AsyncJobDefinition, JobDefinition
 from ._errors import Fail, JobCancelledError, JobFailedError, ResultError, SchedError, Snooze, SubmitManyError
@@ -17,12 +18,16 @@ from ._worker.worker import Worker
 
 __all__ = [
     "AsyncBatch",
+    "AsyncCalendars",
     "AsyncJobDefinition",
     "AsyncJobHandle",
     "AsyncSched",
     "Batch",
     "BatchInfo",
     "BatchState",
+    "CalendarInfo",
+    "CalendarOptions",
+    "Calendars",
     "DefinitionOptions",
     "Duration",
     "Fail",

@@ -8,6 +8,7 @@ from typing import Any, ParamSpec, Protocol, Self, TypeVar, Unpack, overload
 
 from . import _io
 from ._batches import AsyncBatch, Batch
+from ._calendars import AsyncCalendars, Calendars
 from ._codec import UNTYPED, FunctionCodec
 from ._core import Core, Handler, keyed
 from ._definitions import AsyncJobDefinition, JobDefinition
@@ -124,6 +125,11 @@ class Sched(_Client):
         """The same client with asynchronous methods."""
         return AsyncSched._sharing(self._core)
 
+    @property
+    def calendars(self) -> Calendars:
+        """The calendars of non-business days that schedules share."""
+        return Calendars(self._core)
+
     @overload
     def job(self, function: Callable[P, Coroutine[Any, Any, R]], /) -> JobDefinition[P, R, Coroutine[Any, Any, R]]: ...
     @overload
@@ -178,6 +184,11 @@ class AsyncSched(_Client):
     def sync(self) -> Sched:
         """The same client with blocking methods."""
         return Sched._sharing(self._core)
+
+    @property
+    def calendars(self) -> AsyncCalendars:
+        """The calendars of non-business days that schedules share."""
+        return AsyncCalendars(self._core)
 
     @overload
     def job(

@@ -97,6 +97,8 @@ class ScheduleOptions(TypedDict, total=False):
     time_zone: str
     phase: datetime | str
     exclude: str | Sequence[str]
+    calendar: str
+    non_business_day: Literal["SKIP", "NEXT", "PREVIOUS"]
     dst_gap: Literal["NEXT_VALID", "SKIP", "SHIFT"]
     dst_repeat: Literal["AUTO", "FIRST", "LAST", "BOTH"]
     start: datetime | str

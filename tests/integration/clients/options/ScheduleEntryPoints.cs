@@ -36,6 +36,7 @@ internal static class ScheduleEntryPoints
             var schedule = option.ToSchedule();
             schedule["update_mask"] = option.IsInvalid ? "job,policy"
                 : option.IsIn(ScheduleOptionCases.FixedDelay) ? "times.cron,times.fixed_delay"
+                : option.IsIn("times.non_business_day") ? "times.calendar,times.non_business_day"
                 : string.Join('.', option.Path.Split('.').Take(2));
             return PostAsync(context, schedule);
         }, "name"),

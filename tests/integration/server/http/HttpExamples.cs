@@ -55,6 +55,10 @@ internal static class HttpExamples
         ("ListBulkOperations", """{"namespace": "shop"}"""),
         ("StopBulkOperation", """{"namespace": "shop", "id": "c1"}"""),
         ("ListQueues", """{"namespace": "shop", "contains": "MAIL"}"""),
+        ("PutCalendar", """{"namespace": "shop", "name": "holidays", "dates": ["2040-12-24/2040-12-26"]}"""),
+        ("GetCalendar", """{"namespace": "shop", "name": "holidays"}"""),
+        ("ListCalendars", """{"namespace": "shop"}"""),
+        ("DeleteCalendar", """{"namespace": "shop", "name": "holidays"}"""),
         ("PutSchedules", """
             {"namespace": "shop", "schedules": {"name": "report", "cron": "30 2 * * *", "time_zone": "Europe/Berlin",
              "overlap": "allow-all", "job": {"type": "report", "retry": {"max_attempts": 3}}, "labels": {"team": "a"}}}

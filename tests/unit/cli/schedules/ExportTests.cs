@@ -20,6 +20,8 @@ public sealed class ExportTests
             rrule: FREQ=DAILY;BYHOUR=7
             at: 2026-03-01T10:00
             exclude: [2026-12-24/2026-12-26]
+            calendar: holidays
+            non_business_day: skip
             dst_gap: next-valid
             dst_repeat: first
             start: 2026-01-01T00:00:00Z
@@ -79,13 +81,14 @@ public sealed class ExportTests
     [Fact]
     public async Task Applying_an_export_changes_nothing()
     {
+        await RunAsync("calendar put holidays --weekend none");
         await RunAsync("apply --file -", All);
 
         var exported = await RunAsync("schedule export");
         var applied = await RunAsync("apply --file - --prune -o json", exported);
 
         var changes = applied.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal(4, changes.Length);
+        Assert.Equal(5, changes.Length);
         Assert.All(changes, change => Assert.Contains("\"result\":\"unchanged\"", change, StringComparison.Ordinal));
 
         // The sample covers every field except "paused", which depends on the current state.

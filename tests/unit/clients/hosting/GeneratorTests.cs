@@ -77,7 +77,8 @@ public sealed class GeneratorTests
             using Sched.Sdk;
             namespace Shop
             {
-                [Cron("30 2 * * *", "Europe/Berlin", LateAfter = "2d"), Cron("0 18 * * FRI", "Europe/Berlin")]
+                [Cron("30 2 * * *", "Europe/Berlin", Calendar = "bank", LateAfter = "2d")]
+                [Cron("0 18 * * FRI", "Europe/Berlin", NonBusinessDay = NonBusinessDayPolicy.Skip)]
                 internal partial class NightlyReport : IJob { {{Run}} }
                 internal partial class NightlyReport : System.IDisposable { public void Dispose() { } }
             }
@@ -95,6 +96,7 @@ public sealed class GeneratorTests
         var report = Assert.Single(catalog.Entries, static each => each.Times is not null);
         Assert.Equal(["30 2 * * *", "0 18 * * FRI"], report.Times!.Cron);
         Assert.Equal("Europe/Berlin", report.Times.TimeZone);
+        Assert.Equal(("bank", "Skip"), (report.Times.Calendar, $"{report.Times.NonBusinessDay}"));
         Assert.Equal(TimeSpan.FromDays(2), report.LateAfter);
     }
 
@@ -107,6 +109,9 @@ public sealed class GeneratorTests
     [InlineData($"[Cron(\"0 0 30 2 *\")] class Job : IJob {{ {Run} }}", "SCHED002", "")]
     [InlineData($"[FixedDelay(\"1d\")] class Job : IJob {{ {Run} }}", "SCHED002", "24h")]
     [InlineData($"[FixedDelay(\"1m\"), Cron(\"@daily\")] class Job : IJob {{ {Run} }}", "SCHED002", "[Cron]")]
+    [InlineData(
+        $"[Cron(\"@daily\", NonBusinessDay = NonBusinessDayPolicy.Next)] class Job : IJob {{ {Run} }}", "SCHED002",
+        "Calendar")]
     [InlineData("[FixedDelay(\"1m\")] class Job;", "SCHED005", "[FixedDelay]")]
     [InlineData($"[Cron(\"@daily\", \"berlin\")] class Job : IJob {{ {Run} }}", "SCHED002", "Europe/Berlin")]
     [InlineData(

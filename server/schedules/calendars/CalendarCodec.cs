@@ -10,37 +10,26 @@ namespace Sched.Server.Schedules;
 /// <summary>Converts named calendars between their API form, their stored form and their compiled form.</summary>
 internal static class CalendarCodec
 {
-    private const string NoWeekend = "none";
-
-    // Indexed by DayOfWeek.
-    private static readonly string[] Days = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
-
     /// <summary>Validates a calendar and normalizes it, so that equal calendars are stored as equal bytes.</summary>
     /// <exception cref="Grpc.Core.RpcException">A field is invalid.</exception>
     public static PutCalendar Read(string space, CalendarSpec? calendar)
     {
         calendar ??= new CalendarSpec();
-        string[] weekend = calendar.Weekend.Count == 0 ? ["SAT", "SUN"]
-            : calendar.Weekend is [var only] && only.Equals(NoWeekend, StringComparison.OrdinalIgnoreCase) ? []
-            : [.. calendar.Weekend.Select(static day => day.ToUpperInvariant())];
         ApiErrors.ThrowIf(ScheduleRequests.NameError("calendar.name", calendar.Name)
-            | FieldValidator.Note("calendar.description", calendar.Description)
-            | (weekend.Except(Days).FirstOrDefault() is { } unknown
-                ? ApiErrors.InvalidField("calendar.weekend", $"'{unknown}' is not a day. Use MON to SUN, or only none.")
-                : null));
-        var stored = new CalendarSpec
-        {
-            Dates = { calendar.Dates.Distinct().Order(StringComparer.Ordinal) },
-            Weekend = { weekend.Length == 0 ? [NoWeekend] : Days[1..].Append(Days[0]).Intersect(weekend) },
-            Description = calendar.Description,
-        };
-        ApiErrors.ThrowIf(stored.CalculateSize() is > Limits.CalendarBytesMax and var bytes
-            ? ApiErrors.InvalidField(
-                "calendar.dates",
-                $"the calendar has {bytes} bytes, and the limit is {Limits.CalendarBytesMax}. Remove past dates.")
-            : null);
+            | FieldValidator.Note("calendar.description", calendar.Description));
         try
         {
+            var stored = new CalendarSpec
+            {
+                Dates = { calendar.Dates.Distinct().Order(StringComparer.Ordinal) },
+                Weekend = { BusinessCalendar.NormalizeWeekend(calendar.Weekend) },
+                Description = calendar.Description,
+            };
+            ApiErrors.ThrowIf(stored.CalculateSize() is > Limits.CalendarBytesMax and var bytes
+                ? ApiErrors.InvalidField(
+                    "calendar.dates",
+                    $"the calendar has {bytes} bytes, and the limit is {Limits.CalendarBytesMax}. Remove past dates.")
+                : null);
             return new PutCalendar(space, calendar.Name, stored.ToByteArray()) { LastDay = Compile(stored).LastDay };
         }
         catch (CalendarException e)
@@ -73,7 +62,6 @@ internal static class CalendarCodec
         };
     }
 
-    private static BusinessCalendar Compile(CalendarSpec stored) => new(
-        [.. stored.Dates.Select(DateRange.Parse)],
-        stored.Weekend.Where(static day => day != NoWeekend).Select(static day => (DayOfWeek)Array.IndexOf(Days, day)));
+    private static BusinessCalendar Compile(CalendarSpec stored) =>
+        BusinessCalendar.Parse(stored.Dates, stored.Weekend);
 }

@@ -1,0 +1,80 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Sched.V1;
+
+namespace Sched.Cli.Calendars;
+
+/// <summary><c>calendar put|get|list|delete</c>.</summary>
+internal static class CalendarCommands
+{
+    private static readonly Column[] Columns =
+    [
+        new("NAME"), new("WEEKEND"), new("LAST DATE"), new("SCHEDULES", IsNumber: true),
+        new("DESCRIPTION", MayBeCut: true),
+    ];
+
+    public static Command New(GlobalOptions globals, CliEnvironment environment)
+    {
+        var name = new Argument<string>("name") { Description = "The calendar's name." };
+        var get = new Command("get", "Shows a calendar's dates and the schedules that use it.") { name };
+        get.SetAction(globals, environment, async (context, parsed, stop) =>
+            Print(context.Printer, await GetAsync(context, context.RequestedNamespace, parsed.GetValue(name)!, stop)));
+
+        var list = new Command("list", "Lists calendars.");
+        list.SetAction(globals, environment, async (context, _, stop) => Print(context.Printer, await context.CallAsync(
+            context.Schedules.ListCalendarsAsync(
+                new() { Namespace = context.RequestedNamespace }, cancellationToken: stop))));
+
+        var delete = new Command("delete", "Deletes a calendar that no schedule uses.") { name };
+        delete.SetAction(globals, environment, async (context, parsed, stop) =>
+        {
+            var deleted = parsed.GetValue(name)!;
+            await context.CallAsync(context.Schedules.DeleteCalendarAsync(
+                new() { Namespace = context.RequestedNamespace, Name = deleted }, cancellationToken: stop));
+            context.Printer.Result(new JsonObject { ["name"] = deleted, ["result"] = "deleted" }, $"{deleted} deleted");
+        });
+        return new Command("calendar", "Manages the holidays and weekends on which schedules skip or move their runs.")
+        {
+            PutCalendarCommand.New(globals, environment), get, list, delete,
+        };
+    }
+
+    public static Task<CalendarInfo> GetAsync(
+        CommandContext context, string space, string name, CancellationToken stop) =>
+        context.CallAsync(
+            context.Schedules.GetCalendarAsync(new() { Namespace = space, Name = name }, cancellationToken: stop));
+
+    public static Task<PutCalendarResponse> PutAsync(
+        CommandContext context, string space, CalendarSpec calendar, bool isDryRun, CancellationToken stop) =>
+        context.CallAsync(context.Schedules.PutCalendarAsync(
+            new() { Namespace = space, Calendar = calendar, ValidateOnly = isDryRun }, cancellationToken: stop));
+
+    public static string ChangeOf(PutCalendarResponse response) =>
+        response.Created ? "created" : response.Unchanged ? "unchanged" : "changed";
+
+    private static void Print(Printer printer, CalendarInfo calendar) => printer.Result(
+        calendar,
+        ("name", calendar.Spec.Name),
+        ("description", calendar.Spec.Description),
+        ("weekend", string.Join(", ", calendar.Spec.Weekend)),
+        ("changed", TimeText.Show(calendar.ChangedAt.ToDateTimeOffset())),
+        ("schedules", string.Join(", ", calendar.Schedules) + (calendar.ScheduleCount > calendar.Schedules.Count
+            ? $" and {NumberText.Count(calendar.ScheduleCount - calendar.Schedules.Count)} more"
+            : "")),
+        ("dates", string.Join('\n', calendar.Spec.Dates)));
+
+    private static void Print(Printer printer, ListCalendarsResponse list)
+    {
+        if (printer.IsJson)
+        {
+            list.Calendars.ToList().ForEach(printer.Json);
+            return;
+        }
+
+        printer.Rows(Columns, list.Calendars.Select(static calendar => new[]
+        {
+            calendar.Spec.Name, string.Join(", ", calendar.Spec.Weekend), calendar.LastDate,
+            NumberText.Number(calendar.ScheduleCount), calendar.Spec.Description,
+        }));
+    }
+}

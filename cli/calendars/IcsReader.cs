@@ -1,0 +1,169 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Sched.Calendar;
+
+namespace Sched.Cli.Calendars;
+
+/// <summary>
+/// Reads the days that the all-day events of an iCalendar file (RFC 5545) cover. Ical.Net expands the recurrence rules,
+/// but does not parse the file: its parser uses reflection, and schedctl is compiled ahead of time.
+/// </summary>
+/// <param name="firstYear">The first year in which recurring events are expanded.</param>
+/// <param name="lastYear">The last such year.</param>
+internal sealed partial class IcsReader(int firstYear, int lastYear)
+{
+    /// <summary>What the last call read, expanded and ignored.</summary>
+    public string Summary { get; private set; } = "";
+
+    /// <exception cref="UsageException">The file is invalid, or has an event that is not a set of days.</exception>
+    public List<DateOnly> Read(string text)
+    {
+        var all = EventsOf(text);
+        var events = all.FindAll(static each =>
+            !string.Equals(each["STATUS"]?.Value, "CANCELLED", StringComparison.OrdinalIgnoreCase));
+        if (events.Count == 0)
+        {
+            throw new UsageException("it contains no events, or only cancelled ones.");
+        }
+
+        // An event with a RECURRENCE-ID replaces or cancels one instance of the event with the same UID.
+        var replaced = all.Where(static each => each["RECURRENCE-ID"] is not null)
+            .ToLookup(static each => each["UID"]?.Value, static each => DateOf(each["RECURRENCE-ID"]!));
+        var days = new List<DateOnly>();
+        foreach (var each in events)
+        {
+            var start = DateOf(each["DTSTART"] ?? throw Error(each.Line, "the event has no DTSTART."));
+            var length = LengthOf(each, start);
+            days.AddRange(each.All("RRULE").SelectMany(rule => Expand(rule, start))
+                .Concat(each.All("RDATE").SelectMany(DatesOf))
+                .Append(start)
+                .Except(each.All("EXDATE").SelectMany(DatesOf))
+                .Except(each["RECURRENCE-ID"] is null ? replaced[each["UID"]?.Value] : [])
+                .SelectMany(first => Enumerable.Range(0, length).Select(first.AddDays)));
+        }
+
+        var recurring = events.Count(static each => each["RRULE"] is not null);
+        Summary = $"Read {NumberText.Count(events.Count, "event")}."
+            + (recurring > 0 ? $" Expanded {recurring} recurring from {firstYear} through {lastYear}." : "")
+            + (all.Count > events.Count ? $" Ignored {all.Count - events.Count} cancelled." : "");
+        return days;
+    }
+
+    private static List<Event> EventsOf(string text)
+    {
+        var (events, open) = (new List<Event>(), new Stack<string>());
+        foreach (var property in PropertiesOf(text))
+        {
+            var component = property.Value.ToUpperInvariant();
+            if (property.Name == "BEGIN")
+            {
+                open.Push(component);
+                events.AddRange(component == "VEVENT" ? [new Event(property.Line, [])] : []);
+            }
+            else if (open.Count == 0 || (property.Name == "END" && open.Pop() != component))
+            {
+                throw Error(property.Line, $"{property.Name} has no matching BEGIN. Use a complete iCalendar file.");
+            }
+            else if (property.Name == "EXRULE" || property.Parameters.Contains("RANGE=", StringComparison.Ordinal))
+            {
+                throw Error(property.Line, "EXRULE and RANGE are not supported. List the exceptions with EXDATE.");
+            }
+            else if (property.Name != "END" && open.Peek() == "VEVENT")
+            {
+                events[^1].Properties.Add(property);
+            }
+        }
+
+        return open.Count == 0 ? events : throw new UsageException($"END:{open.Peek()} is missing. It is incomplete.");
+    }
+
+    private static IEnumerable<Property> PropertiesOf(string text)
+    {
+        var line = 1;
+        foreach (var folded in LineBreak().Split(text.TrimStart('\uFEFF').Replace("\r", "", StringComparison.Ordinal)))
+        {
+            if (!string.IsNullOrWhiteSpace(folded))
+            {
+                yield return ContentLine().Match(Fold().Replace(folded, "")) is { Success: true, Groups: var parts }
+                    ? new Property(
+                        line, parts[1].Value.ToUpperInvariant(), parts[2].Value.ToUpperInvariant(),
+                        parts[3].Value.Trim())
+                    : throw Error(line, "expected NAME:VALUE. Use an iCalendar file.");
+            }
+
+            line += 1 + folded.AsSpan().Count('\n');
+        }
+    }
+
+    // DTEND is exclusive. Some calendars repeat DTSTART in it for a one-day event.
+    private static int LengthOf(Event each, DateOnly start)
+    {
+        var days = each["DTEND"] is { } end ? DateOf(end).DayNumber - start.DayNumber
+            : each["DURATION"] is not { } duration ? 1
+            : WholeDays().Match(duration.Value) is { Success: true, Groups: var parts }
+                ? int.Parse(parts[1].Value, CultureInfo.InvariantCulture) * (parts[2].Value == "W" ? 7 : 1)
+            : throw Error(duration.Line, $"'{duration.Value}' is not a number of days. Use a duration such as P2D.");
+        return days is >= 0 and <= BusinessCalendar.GapDaysMax
+            ? Math.Max(1, days)
+            : throw Error(each.Line, $"the event lasts {days} days. Use 1 to {BusinessCalendar.GapDaysMax} days.");
+    }
+
+    private DateOnly[] Expand(Property rule, DateOnly start)
+    {
+        var text = string.Create(
+            CultureInfo.InvariantCulture, $"DTSTART:{start:yyyyMMdd}T000000;{UntilTime().Replace(rule.Value, "")}");
+        try
+        {
+            var times = new CompiledSchedule(
+                new ScheduleDefinition { Specs = [new RRuleSpec(text)] }, ZoneData.Embedded);
+            return [.. times.Explain(MsOf(firstYear), MsOf(lastYear + 1), all: false)
+                .Select(static time => DateOnly.FromDateTime(DateTime.UnixEpoch.AddMilliseconds(time.LocalMs)))];
+        }
+        catch (CalendarException error)
+        {
+            throw Error(rule.Line, error.Message);
+        }
+
+        static long MsOf(int year) => new DateTimeOffset(year, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+    }
+
+    private static IEnumerable<DateOnly> DatesOf(Property property) =>
+        property.Value.Split(',').Select(value => DateOf(property with { Value = value }));
+
+    // Some calendars write an all-day event as one from local midnight to local midnight.
+    private static DateOnly DateOf(Property property) =>
+        DateOnly.TryParseExact(
+            property.Value.Replace("T000000", "", StringComparison.Ordinal), "yyyyMMdd", CultureInfo.InvariantCulture,
+            DateTimeStyles.None, out var date) && date.Year < 2200
+            ? date
+            : throw Error(
+                property.Line,
+                $"{property.Name} '{property.Value}' is not a whole day before 2200. Make the event an all-day event, "
+                + "or remove it.");
+
+    private static UsageException Error(int line, string message) => new($"Line {line}: {message}");
+
+    [GeneratedRegex(@"\n(?![ \t])")]
+    private static partial Regex LineBreak();
+
+    [GeneratedRegex(@"\n[ \t]")]
+    private static partial Regex Fold();
+
+    [GeneratedRegex("""^([A-Za-z0-9-]+)(;(?:"[^"]*"|[^":])*)?:(.*)$""")]
+    private static partial Regex ContentLine();
+
+    [GeneratedRegex(@"^\+?P([0-9]{1,4})([DW])$")]
+    private static partial Regex WholeDays();
+
+    [GeneratedRegex("(?<=UNTIL=[0-9]{8})T[0-9]{6}Z?")]
+    private static partial Regex UntilTime();
+
+    private sealed record Property(int Line, string Name, string Parameters, string Value);
+
+    private sealed record Event(int Line, List<Property> Properties)
+    {
+        public Property? this[string name] => All(name).FirstOrDefault();
+
+        public IEnumerable<Property> All(string name) => Properties.Where(property => property.Name == name);
+    }
+}

@@ -1,0 +1,198 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text;
+using Sched.Calendar;
+using Sched.Sdk;
+using Sched.V1;
+
+namespace Sched.Cli.Calendars;
+
+/// <summary><c>calendar put</c>: creates a calendar, or changes its dates, weekend or description.</summary>
+internal sealed class PutCalendarCommand
+{
+    private const int YearsDefault = 5;
+
+    private static readonly Column[] ChangeColumns = [new("SCHEDULE"), new("OCCURRENCE"), new("BEFORE"), new("AFTER")];
+
+    private readonly Argument<string> _name = new("name") { Description = "The calendar's name." };
+
+    private readonly Option<string[]> _date = new("--date")
+    {
+        Description = "A holiday, such as 2026-12-25, or an inclusive range: 2026-12-24/2026-12-26. Can be repeated.",
+        HelpName = "DATE",
+    };
+
+    private readonly Option<string?> _ics = new("--from-ics")
+    {
+        Description = "Read dates from the all-day events of an iCalendar file, or '-' for standard input. "
+            + "Cancelled events are ignored, and an event with a time of day is an error.",
+        HelpName = "FILE|-",
+    };
+
+    private readonly Option<int?> _years = CheckedOption.Number(
+        "--years", "N", "Expand recurring events from last year through N years after this year. Default: 5.", 0, 50);
+
+    private readonly Option<bool> _add = new("--add")
+    {
+        Description = "Add the dates to the calendar's dates, instead of replacing them.",
+    };
+
+    private readonly Option<bool> _remove = new("--remove")
+    {
+        Description = "Remove the dates from the calendar's dates, instead of replacing them.",
+    };
+
+    private readonly Option<string[]> _weekend = new("--weekend")
+    {
+        Description = "The weekend days, such as FRI,SAT, or none. Default for a new calendar: SAT,SUN.",
+        HelpName = "DAYS",
+    };
+
+    private readonly EmptyAllowedOption _description = new("--description")
+    {
+        Description = "A description for display.",
+        HelpName = "TEXT",
+    };
+
+    private readonly Option<bool> _dryRun = new("--dry-run")
+    {
+        Description = "Show which occurrences would move or be skipped, and change nothing.",
+    };
+
+    public static Command New(GlobalOptions globals, CliEnvironment environment)
+    {
+        var put = new PutCalendarCommand();
+        var command = new Command("put", "Creates or updates a calendar. Omitted settings keep their values.")
+        {
+            put._name, put._date, put._ics, put._years, put._add, put._remove, put._weekend, put._description,
+            put._dryRun,
+        };
+        command.SetAction(globals, environment, (context, _, stop) => put.RunAsync(context, stop));
+        return command;
+    }
+
+    private async Task RunAsync(CommandContext context, CancellationToken stop)
+    {
+        var (parsed, days) = (context.Parsed, ReadDays(context));
+        var (adds, removes, isDryRun) = (parsed.GetValue(_add), parsed.GetValue(_remove), parsed.GetValue(_dryRun));
+        if ((adds && removes) || ((adds || removes) && days is null))
+        {
+            throw new UsageException("Use either --add or --remove, with the dates in --date or --from-ics.");
+        }
+
+        var calendar = await FindAsync(context, mustExist: adds || removes, stop);
+        if (days is not null)
+        {
+            var known = DaysOf(calendar.Dates);
+            string[] dates = [.. RangesOf(adds ? known.Union(days) : removes ? known.Except(days) : days)];
+            calendar.Dates.Clear();
+            calendar.Dates.Add(dates);
+        }
+
+        if (parsed.GetValue(_weekend) is { Length: > 0 } weekend)
+        {
+            calendar.Weekend.Clear();
+            calendar.Weekend.Add(weekend.SelectMany(static text => text.Split(',', StringSplitOptions.TrimEntries)));
+        }
+
+        calendar.Description = parsed.GetValue(_description) ?? calendar.Description;
+        var response = await CalendarCommands.PutAsync(context, context.RequestedNamespace, calendar, isDryRun, stop);
+        Print(context.Printer, calendar, response, isDryRun);
+    }
+
+    private async Task<CalendarSpec> FindAsync(CommandContext context, bool mustExist, CancellationToken stop)
+    {
+        var name = context.Parsed.GetValue(_name)!;
+        try
+        {
+            return (await CalendarCommands.GetAsync(context, context.RequestedNamespace, name, stop)).Spec;
+        }
+        catch (SchedException error) when (error.Reason == ErrorReasons.CalendarNotFound && !mustExist)
+        {
+            return new CalendarSpec { Name = name };
+        }
+    }
+
+    // Returns null if the command line has no dates.
+    private List<DateOnly>? ReadDays(CommandContext context)
+    {
+        var (days, environment) = (DaysOf(context.Parsed.GetValue(_date) ?? []), context.Environment);
+        if (context.Parsed.GetValue(_ics) is not { } file)
+        {
+            return context.Parsed.GetValue(_years) is not null
+                ? throw new UsageException("--years applies only to --from-ics. Remove it.")
+                : days.Count == 0 ? null : days;
+        }
+
+        // Invalid UTF-8 is tolerated, because lines may be folded within a character, and only dates are used.
+        var text = Encoding.UTF8.GetString(InputFile.ReadBytes(environment, file, _ics.Name));
+        var year = environment.Time.GetUtcNow().Year;
+        var reader = new IcsReader(year - 1, year + (context.Parsed.GetValue(_years) ?? YearsDefault));
+        try
+        {
+            days.AddRange(reader.Read(text));
+        }
+        catch (UsageException error)
+        {
+            throw new UsageException($"{InputFile.NameOf(file)}: {error.Message}", error);
+        }
+
+        if (!context.Printer.IsJson)
+        {
+            environment.Error.WriteLine(reader.Summary);
+        }
+
+        return days;
+    }
+
+    private static List<DateOnly> DaysOf(IEnumerable<string> dates)
+    {
+        var epoch = DateOnly.FromDateTime(DateTime.UnixEpoch);
+        try
+        {
+            return [.. dates.Select(DateRange.Parse)
+                .SelectMany(static range => Enumerable.Range(range.FirstDay, range.LastDay - range.FirstDay + 1))
+                .Select(epoch.AddDays)];
+        }
+        catch (CalendarException error)
+        {
+            throw new UsageException($"--date: {error.Message}", error);
+        }
+    }
+
+    // Consecutive days have the same difference between their number and their position.
+    private static IEnumerable<string> RangesOf(IEnumerable<DateOnly> days) => days.Distinct().Order().Index()
+        .GroupBy(
+            static day => day.Item.DayNumber - day.Index,
+            static day => day.Item.ToString("O", CultureInfo.InvariantCulture))
+        .Select(static range => range.Count() == 1 ? range.First() : $"{range.First()}/{range.Last()}");
+
+    private static void Print(Printer printer, CalendarSpec calendar, PutCalendarResponse response, bool isDryRun)
+    {
+        printer.Result(
+            response,
+            ("calendar", calendar.Name),
+            (isDryRun ? "would be" : "result", CalendarCommands.ChangeOf(response)),
+            ("days", NumberText.Count(DaysOf(calendar.Dates).Distinct().Count())));
+        if (!isDryRun || printer.IsJson)
+        {
+            return;
+        }
+
+        if (response.Changes.Count > 0)
+        {
+            printer.Gap();
+            printer.Rows(ChangeColumns, response.Changes.Select(static change => new[]
+            {
+                change.Schedule,
+                TimeText.Show(change.ScheduledFireTime.ToDateTimeOffset()),
+                change.Before is null ? "skipped" : TimeText.Show(change.Before.ToDateTimeOffset()),
+                change.After is null ? "skipped" : TimeText.Show(change.After.ToDateTimeOffset()),
+            }));
+        }
+
+        printer.Hint(response.IsPartial
+            ? "More occurrences may change than are listed."
+            : $"{NumberText.Count(response.Changes.Count, "change")} in the next two years.");
+    }
+}

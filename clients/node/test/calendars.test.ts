@@ -1,0 +1,22 @@
+import assert from "node:assert/strict";
+import { it } from "node:test";
+import { connect, eventually, work } from "./support.js";
+
+it("a calendar moves a schedule, and cannot be deleted while it is in use", async (t) => {
+  const { sched, read } = await connect({ name: "app" });
+  const content = { dates: ["2041-01-01/2041-01-03"], weekend: [], description: "d" };
+  await sched.calendars.put("c", content);
+  await sched.calendars.put("unused");
+  sched.job("t", {}, () => {}).schedule("s", { at: "2041-01-01T09:00", calendar: "c", nonBusinessDay: "NEXT" });
+
+  work(t, sched);
+
+  await eventually(async () => (await read("schedules")).schedules[0]);
+  assert.equal((await read("schedules/s")).next[0].due, "2041-01-04T09:00:00.000Z");
+  const use = { lastDate: "2041-01-03", scheduleCount: 1, schedules: ["s"] };
+  assert.deepEqual(await sched.calendars.get("c"), { name: "c", ...content, ...use });
+  await assert.rejects(sched.calendars.delete("c"), { reason: "CALENDAR_IN_USE" });
+  assert.deepEqual((await sched.calendars.list())[1]?.weekend, ["SAT", "SUN"]);
+  await sched.calendars.delete("unused");
+  await assert.rejects(sched.calendars.get("unused"), { reason: "CALENDAR_NOT_FOUND" });
+});

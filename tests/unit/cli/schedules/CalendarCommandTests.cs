@@ -1,0 +1,115 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Sched.Cli;
+using Sched.Cli.Calendars;
+using Sched.Tests.Fakes;
+using Xunit;
+
+namespace Sched.Tests.Cli;
+
+/// <summary>Calendars in <c>calendar put</c>, iCalendar files, YAML files and <c>schedule explain</c>.</summary>
+public sealed class CalendarCommandTests
+{
+    private const string Manifest = """
+        calendars:
+          - {name: c, weekend: [SAT, SUN], dates: [2026-03-02], description: "yes"}
+        schedules:
+          - {name: s, cron: "0 9 * * 6,7", calendar: c, non_business_day: next, job: {type: t}}
+        """;
+
+    private readonly FakeScheduleStore _store = new();
+
+    [Theory]
+    [InlineData("DTSTART;VALUE=DATE:20261224", "261224")]
+    [InlineData("DTSTART:20261224|DTEND:20261227", "261224 261225 261226")]
+    [InlineData("DTSTART:2026| 1224|DURATION:P2D|BEGIN:VALARM|DURATION:PT5M|END:VALARM", "261224 261225")]
+    [InlineData("dtstart;TZID=\"a:b\":20261224T000000|DTEND:20261225T000000", "261224")]
+    [InlineData("DTSTART:20000101|RRULE:FREQ=YEARLY|EXDATE:20270101|RDATE:20260505", "000101 260101 260505 280101")]
+    [InlineData("DTSTART:20261126|RRULE:FREQ=YEARLY;BYMONTH=11;BYDAY=4TH;UNTIL=20271231T235959Z", "261126 271125")]
+    [InlineData("DTSTART:20260101|END:VEVENT|BEGIN:VEVENT|DTSTART:20260202T100000Z|STATUS:CANCELLED", "260101")]
+    [InlineData(
+        "UID:a|DTSTART:20270101|RRULE:FREQ=YEARLY|END:VEVENT|BEGIN:VEVENT|UID:a|RECURRENCE-ID:20280101"
+        + "|DTSTART:20280103",
+        "270101 280103")]
+    public void An_all_day_event_covers_its_days(string lines, string days) => Assert.Equal(
+        days.Split(' '),
+        new IcsReader(2026, 2028).Read(IcsOf(lines)).Order()
+            .Select(static day => day.ToString("yyMMdd", CultureInfo.InvariantCulture)));
+
+    [Theory]
+    [InlineData("DTSTART:20261224T090000")]
+    [InlineData("DTSTART:20261224T000000Z")]
+    [InlineData("DTSTART:20261224|DURATION:PT4H")]
+    [InlineData("DTSTART:20261224|DTEND:20261201")]
+    [InlineData("DTSTART:20261224|RRULE:FREQ=HOURLY")]
+    [InlineData("DTSTART:20261224|EXRULE:FREQ=YEARLY")]
+    [InlineData("DTSTART:20261224|BEGIN:VEVENT")]
+    [InlineData("SUMMARY:No start")]
+    [InlineData("<html>")]
+    public void An_event_that_is_not_a_set_of_days_is_rejected(string lines) =>
+        Assert.Throws<UsageException>(() => new IcsReader(2026, 2028).Read(IcsOf(lines)));
+
+    [Fact]
+    public async Task Put_replaces_adds_and_removes_dates_and_keeps_other_settings()
+    {
+        await RunAsync("calendar put c --date 2026-12-24/2026-12-27 --weekend FRI,SAT --description d");
+        await RunAsync("calendar put c --add --from-ics -", IcsOf("DTSTART:20261228"));
+        await RunAsync("calendar put c --remove --date 2026-12-25");
+        await RunAsync("calendar put c --date 2030-01-01 --dry-run");
+        await RunAsync("calendar put c --description e");
+
+        Assert.Equal(["2026-12-24", "2026-12-26/2026-12-28"], _store.Calendars["c"].Dates);
+        Assert.Equal(["FRI", "SAT"], _store.Calendars["c"].Weekend);
+
+        await RunAsync("calendar put c --date 2030-01-01");
+        Assert.Equal(["2030-01-01"], _store.Calendars["c"].Dates);
+        await RunAsync("calendar put typo --add --date 2030-01-01", succeeds: false);
+    }
+
+    [Fact]
+    public async Task An_exported_calendar_applies_unchanged()
+    {
+        await RunAsync("apply -f - --dry-run", Manifest);
+        Assert.Empty(_store.Calendars);
+        await RunAsync("apply -f -", Manifest);
+
+        var results = RowsOf(await RunAsync("apply -f - -o json", await RunAsync("schedule export")));
+
+        Assert.Equal(["c unchanged", "s unchanged"], results.Select(
+            static row => $"{row["calendar"] ?? row["name"]} {row["result"]}"));
+    }
+
+    [Fact]
+    public async Task Explain_uses_the_calendar_of_the_file_or_of_the_cluster_and_fails_without_it()
+    {
+        const string Explain = "schedule explain --from 2026-02-28 --to 2026-03-03 --all -o json ";
+        const string Options = "--rrule FREQ=WEEKLY;BYDAY=SA,SU;BYHOUR=9 --calendar c";
+        await RunAsync(Explain + Options, succeeds: false);
+
+        var ofFile = await RunAsync(Explain + "-f -", Manifest);
+        Assert.Equal(
+            ["merged 2026-03-03T09:00:00.000Z", "moved 2026-03-03T09:00:00.000Z"],
+            RowsOf(ofFile).Select(static row => $"{row["reason"]} {row["moved_to"]}"));
+
+        await RunAsync("apply -f -", Manifest);
+        Assert.Equal(ofFile, await RunAsync(Explain + Options + " --non-business-day next"));
+        Assert.Equal(
+            ["excluded", "excluded"],
+            RowsOf(await RunAsync(Explain + Options)).Select(static row => $"{row["reason"]}"));
+    }
+
+    private static string IcsOf(string lines) =>
+        $"BEGIN:VCALENDAR|BEGIN:VEVENT|{lines}|END:VEVENT|END:VCALENDAR|"
+            .Replace("|", "\r\n", StringComparison.Ordinal);
+
+    private static IEnumerable<JsonNode> RowsOf(string output) =>
+        output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(static line => JsonNode.Parse(line)!);
+
+    private async Task<string> RunAsync(string line, string input = "", bool succeeds = true)
+    {
+        var terminal = new Terminal { Input = input };
+        terminal.Cluster.Serve = _store.Serve;
+        Assert.True(succeeds == (await terminal.RunAsync(line) == 0), terminal.Error);
+        return terminal.Out;
+    }
+}
