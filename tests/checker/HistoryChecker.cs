@@ -20,6 +20,7 @@ internal sealed class HistoryChecker : IDisposable
     private readonly MoveRules _moves;
     private readonly OccurrenceRules _occurrences;
     private readonly FixedDelayRules _delays;
+    private readonly MovedOccurrenceRules _moved;
     private readonly CallRules _calls;
     private readonly HandlerRules _handlers;
     private readonly SessionRules _sessions = new();
@@ -37,6 +38,7 @@ internal sealed class HistoryChecker : IDisposable
         _moves = new MoveRules(jobs);
         _occurrences = new OccurrenceRules(jobs, Counts);
         _delays = new FixedDelayRules(Counts);
+        _moved = new MovedOccurrenceRules(Counts);
         _calls = new CallRules(jobs, Counts);
         _handlers = new HandlerRules(jobs, Counts, clockError.Ticks);
     }
@@ -210,6 +212,7 @@ internal sealed class HistoryChecker : IDisposable
         }
 
         _delays.Check(entry);
+        _moved.Check(entry);
         _moves.Check(entry);
     }
 }

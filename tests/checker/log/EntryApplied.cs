@@ -64,11 +64,14 @@ internal sealed record TimeRewound(long Schedule, (long FromMs, long ToMs)[] Pas
 internal sealed record RunStarted(string Job, string Queue, long Seq, long DueMs) : Fact;
 
 /// <summary>A schedule has a new definition, effective after a given time.</summary>
-/// <param name="PeriodMs">The interval, aligned to the Unix epoch; 0 if the schedule has a fixed delay.</param>
+/// <param name="PeriodMs">The interval, aligned to the Unix epoch; 0 with a fixed delay or a calendar.</param>
 /// <param name="RunsAllMissed">
 /// True if all missed runs are started after an outage; false if only the most recent one is.
 /// </param>
-internal sealed record ScheduleDefined(long Schedule, long PeriodMs, long AfterMs, bool RunsAllMissed) : Fact;
+internal sealed record ScheduleDefined(long Schedule, long PeriodMs, long AfterMs, bool RunsAllMissed) : Fact
+{
+    public bool MovesOccurrences { get; init; }
+}
 
 /// <summary>The state of a schedule after an entry. It follows the entry's other facts about the schedule.</summary>
 /// <param name="DelayMs">The fixed delay; 0 for none.</param>

@@ -7,7 +7,7 @@ namespace Sched.Tests.Checker.Log;
 
 /// <summary>
 /// Reads a log entry's effects on schedules from the reference model's state. Every simulated schedule fires at a fixed
-/// interval or has a fixed delay, which this class reads from a job label.
+/// interval or has a fixed delay, which this class reads from a job label, or uses a calendar.
 /// </summary>
 internal sealed class ScheduleReader
 {
@@ -48,7 +48,10 @@ internal sealed class ScheduleReader
                 _delays[schedule.Seq] = LabelOf(schedule, DelayLabel);
                 yield return new ScheduleDefined(
                     schedule.Seq, LabelOf(schedule, PeriodLabel), schedule.DefinedAfterMs,
-                    schedule.Spec.Rules.Misfire == ScheduleMisfire.All);
+                    schedule.Spec.Rules.Misfire == ScheduleMisfire.All)
+                {
+                    MovesOccurrences = schedule.Moves,
+                };
             }
 
             foreach (var line in TakeUpTo(schedule, long.MaxValue))

@@ -7,7 +7,8 @@ namespace Sched.Tests.Checker.Rules;
 /// <summary>
 /// Checks that every schedule occurrence has exactly one outcome, even across leader changes (P13). The expected
 /// occurrences are computed independently of the engine, from the schedule's interval alone.
-/// <see cref="FixedDelayRules"/> checks the occurrences of a fixed delay.
+/// <see cref="FixedDelayRules"/> checks the occurrences of a fixed delay, and <see cref="MovedOccurrenceRules"/> those
+/// that a calendar moves.
 /// </summary>
 internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
 {
@@ -34,7 +35,8 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
 
     public void Check(ScheduleDefined defined, long clockMs)
     {
-        Rule.Hold("P13", defined.AfterMs <= clockMs, $"{defined} leaves out what comes after {clockMs}.");
+        var isInTime = defined.AfterMs <= clockMs || defined.MovesOccurrences;
+        Rule.Hold("P13", isInTime, $"{defined} leaves out what comes after {clockMs}.");
         if (!_schedules.TryGetValue(defined.Schedule, out var schedule))
         {
             _schedules.Add(defined.Schedule, schedule = new ScheduleFacts());

@@ -92,12 +92,12 @@ internal sealed partial class ClientActor
         Policy = new SchedulePolicy { LateAfter = request.Policy.LateAfter },
     };
 
-    private async Task PauseScheduleAsync(int number)
+    private async Task PauseScheduleAsync(string name, int number)
     {
         var time = _process.Clock;
-        Check(await _client.Schedules.PauseManyAsync([ScheduleOf(number)]));
+        Check(await _client.Schedules.PauseManyAsync([name]));
         await Task.Delay(TimeSpan.FromMilliseconds(_process.Random() % 3_000), time);
-        Check(await _client.Schedules.ResumeManyAsync([ScheduleOf(number)], catchUp: number % 3 == 0));
+        Check(await _client.Schedules.ResumeManyAsync([name], catchUp: number % 3 == 0));
     }
 
     private async Task DeleteScheduleAsync(int number) =>

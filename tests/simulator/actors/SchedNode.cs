@@ -306,7 +306,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         Log, _host, Process.Scheduler, Process.Clock, Checked(_payloads), Process.Random,
         new LeaderOptions
         {
-            Calendar = new ScheduleCalendar(),
+            Calendar = new ShortDayCalendar(),
             IsDiskHung = () => _diskState.IsHung,
             FindTime = () => InitialClusterTime.FindAsync(_replica, _peers, _reports),
             AgreedTime = () => ClockMonitor.AgreedTime(Process.Clock, _peers),

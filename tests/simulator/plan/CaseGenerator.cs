@@ -32,6 +32,7 @@ internal sealed class CaseGenerator(ulong seed)
     private readonly SeededRandom _operations = new(seed, "operations");
     private readonly SeededRandom _bulk = new(seed, "bulk");
     private readonly SeededRandom _keys = new(seed, "unique keys");
+    private readonly SeededRandom _calendars = new(seed, "calendars");
 
     public Case Draw()
     {
@@ -257,6 +258,7 @@ internal sealed class CaseGenerator(ulong seed)
             .. _bulk.Happens(1, 2) ? DrawBulkOperations(options) : [],
             .. _hasTenants ? DrawTenants(options) : [],
             .. _keys.Happens(1, 2) ? DrawKeyOperations(options) : [],
+            .. options.HasSchedules && _calendars.Happens(1, 2) ? DrawCalendarOperations(options) : [],
         ];
     }
 
@@ -305,6 +307,22 @@ internal sealed class CaseGenerator(ulong seed)
                 (int)OperationKind.PutSchedule, (int)OperationKind.PauseSchedule, (int)OperationKind.DeleteSchedule,
                 (int)OperationKind.RunSchedule);
             yield return new Operation(at, _operations.Below(options.Clients) + 1, kind, _operations.Below(1_000));
+        }
+    }
+
+    // Puts of the schedule are rare, because the checker cannot tell whether an occurrence near a put was lost.
+    private IEnumerable<Operation> DrawCalendarOperations(Options options)
+    {
+        yield return new Operation(100, 1, OperationKind.PutMovingSchedule, _calendars.Below(1_000));
+        for (var at = 500; at < options.SafetyMs; at += (int)_calendars.Between(200, 4_000))
+        {
+            var kind = _calendars.Below(10) switch
+            {
+                0 => OperationKind.PutMovingSchedule,
+                1 => OperationKind.PauseMovingSchedule,
+                _ => OperationKind.PutCalendar,
+            };
+            yield return new Operation(at, _calendars.Below(options.Clients) + 1, kind, _calendars.Below(1_000));
         }
     }
 

@@ -56,6 +56,14 @@ internal enum OperationKind
 
     /// <summary>Cancels by unique key, with a version as for <see cref="SetKey"/>.</summary>
     CancelKey,
+
+    /// <summary>Replaces the calendar's dates.</summary>
+    PutCalendar,
+
+    /// <summary>Puts the calendar, and a schedule whose occurrences it moves.</summary>
+    PutMovingSchedule,
+
+    PauseMovingSchedule,
 }
 
 /// <summary>A planned client operation.</summary>
