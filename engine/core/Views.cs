@@ -172,8 +172,8 @@ public readonly record struct PlanningRequest(
     public CalendarView? Calendar { get; init; }
 
     /// <summary>
-    /// For the first plan after a put, the time of the put. Occurrences that the calendar moves to this time or earlier
-    /// precede the definition. Otherwise null.
+    /// For a schedule that moves occurrences, when it was last put while active. Occurrences that the calendar moves to
+    /// this time or earlier precede the definition, and never run. Otherwise null.
     /// </summary>
     public long? MovedAfterMs { get; init; }
 

@@ -152,11 +152,8 @@ public sealed class ReferenceModel
             case ChangeAlerts or SilenceAlert or AckNotifications:
                 _alerts.Check(command, result);
                 break;
-            case PutCalendar put:
-                _calendars.Check(put, result);
-                break;
-            case DeleteCalendar delete:
-                _calendars.Check(delete, result);
+            case PutCalendar or DeleteCalendar:
+                _calendars.Check(command, result);
                 break;
             case ClaimScheduleSet claim:
                 _builds.Check(claim, result);

@@ -27,7 +27,7 @@ public sealed partial class CompiledSchedule
         // Use the rule's time of day, because a clock change on the non-business day may have shifted the occurrence.
         var day = DayOf(fireTimeMs);
         var target = _nonBusinessDay == NonBusinessDayPolicy.Next ? _calendar.Next(day) : _calendar.Previous(day);
-        return target == day ? fireTimeMs : InstantOfLocalMs((target * DayMs) + _timeOfDayMs);
+        return target == day || target < 0 ? fireTimeMs : InstantOfLocalMs((target * DayMs) + _timeOfDayMs);
     }
 
     /// <summary>Finds the first time after the given one at which a run is due, once occurrences are moved.</summary>

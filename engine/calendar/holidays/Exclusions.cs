@@ -33,6 +33,6 @@ internal sealed class Exclusions
         var index = Array.BinarySearch(_firstDays, day);
         index = index < 0 ? ~index - 1 : index;
         (firstDay, lastDay) = index < 0 ? (0, -1) : (_firstDays[index], _lastDays[index]);
-        return day <= lastDay;
+        return index >= 0 && day <= lastDay;
     }
 }

@@ -135,6 +135,13 @@ internal sealed partial class JobMutationHandler(
             return found;
         }
 
+        // A repeated move must not send the job to the end of its key's line.
+        if (queues[queue].Ordering != KeyOrdering.None
+            && (runs.TryGetSlot(seq, out var known) ? runs[known].Queue : lookup.JobOf(seq).Queue) == queue)
+        {
+            return ResultCode.Done;
+        }
+
         var slot = LeavePlace(seq);
         if (runs[slot].Failure > 0)
         {
@@ -206,7 +213,8 @@ internal sealed partial class JobMutationHandler(
         var job = lookup.JobOf(seq);
         var space = queues.Namespace(job.Namespace);
         var capacity = space.CapacityForJob(job.Spec.SizeClass);
-        if (capacity != ResultCode.Done)
+        // The jobs behind a blocking job may fill the quota, and only this requeue lets them finish.
+        if (capacity != ResultCode.Done && end.KeptHours != RetentionRules.ExemptHours)
         {
             return capacity;
         }

@@ -60,11 +60,6 @@ internal sealed class OccurrencePlanHandler(
         }
 
         row.Zones = row.Armed == 0 ? zonesOfStep : row.Zones;
-        if (row.MovesOccurrences)
-        {
-            schedules.Calendars[row.Seq] = schedules.Calendars[row.Seq] with { MovedAfterMs = null };
-        }
-
         if (step.Skipped is { } skipped)
         {
             Skip(ref row, in skipped, in step);

@@ -197,7 +197,8 @@ internal sealed partial class ScheduleHandler
     // A new definition applies from now on. But moved occurrences may have fired ahead of their time, or may still be
     // pending although their time has passed.
     private long KnownAfterPut(in ScheduleRow row, in SchedulePolicy rules) =>
-        row.IsPaused || row.IsBackfill || (row.MovesOccurrences && rules.MovesOccurrences) ? row.KnownMs
+        rules.HasFixedDelay && row.MovesOccurrences ? entry.ClockMs
+        : row.IsPaused || row.IsBackfill || (row.MovesOccurrences && rules.MovesOccurrences) ? row.KnownMs
         : row.MovesOccurrences ? Math.Max(row.KnownMs, entry.ClockMs)
         : schedules.History.CameToMs(in row);
 

@@ -43,6 +43,9 @@ internal struct ScheduleRow : IRow
     public RunOptions Terms;
     public uint Namespace;
     public byte Priority;
+    public bool HasFixedDelay;
+    public bool HasCalendar;
+    public bool MovesOccurrences;
 
     /// <summary>The slot of the occurrence history; -1 before the first occurrence.</summary>
     public int History;
@@ -75,9 +78,6 @@ internal struct ScheduleRow : IRow
     public bool IsPaused;
     public bool CatchesUp;
     public bool IsBackfill;
-    public bool HasFixedDelay;
-    public bool HasCalendar;
-    public bool MovesOccurrences;
 
     /// <summary>
     /// True if the schedule is paused only because a delete that spans several log entries is in progress.

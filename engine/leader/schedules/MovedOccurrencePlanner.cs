@@ -32,7 +32,17 @@ internal sealed class MovedOccurrencePlanner(
         };
         if (needed.MovedAfterMs is { } definedMs && CountUpTo(definedMs) is > 0 and var before)
         {
-            return step with { Skipped = RangeOf(_groups.Take(before).SelectMany(static group => group)) };
+            // If the calendar has changed since the put, that change may have moved them, so they get an outcome.
+            var skipped = RangeOf(_groups.Take(before).SelectMany(static group => group));
+            var outcome = needed.Calendar.ChangedMs > definedMs ? ScheduleOutcome.SkippedMisfire : ScheduleOutcome.None;
+            if (outcome != ScheduleOutcome.None || skipped.LastMs <= nowMs)
+            {
+                return step with { Skipped = skipped, Calendar = step.Calendar with { SkippedAs = outcome } };
+            }
+
+            // Leave them unprocessed, because a calendar change may still move them back into the future.
+            _times.RemoveRange(0, before);
+            _groups.RemoveRange(0, before);
         }
 
         if (!TryRead(0))

@@ -123,6 +123,11 @@ internal sealed class BootstrapRules(ModelState state)
             return;
         }
 
+        Apply(queue, put, result);
+    }
+
+    private void Apply(ModelQueue queue, PutQueue put, Result result)
+    {
         var isOverridden = false;
         var limits = new QueueLimits(
             new RunLimit(

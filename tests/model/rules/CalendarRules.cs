@@ -9,7 +9,19 @@ internal sealed class CalendarRules(ModelState state)
 {
     private long _lastRevision;
 
-    public void Check(PutCalendar put, Result result)
+    public void Check(Command command, Result result)
+    {
+        if (command is PutCalendar put)
+        {
+            Put(put, result);
+        }
+        else
+        {
+            Delete((DeleteCalendar)command, result);
+        }
+    }
+
+    private void Put(PutCalendar put, Result result)
     {
         if (!state.Namespaces.TryGetValue(put.Namespace, out var space))
         {
@@ -39,7 +51,7 @@ internal sealed class CalendarRules(ModelState state)
         }
     }
 
-    public void Check(DeleteCalendar delete, Result result) => Expect.Code(
+    private void Delete(DeleteCalendar delete, Result result) => Expect.Code(
         result,
         !state.Namespaces.TryGetValue(delete.Namespace, out var space) ? ResultCode.NamespaceNotFound
         : UsersOf(delete.Namespace, delete.Name).Any() ? ResultCode.CalendarInUse

@@ -128,7 +128,11 @@ internal sealed class ChangeRules(ModelState state)
             return space.WhyNoQueue;
         }
 
-        state.Move(run, queue);
+        if (queue != run.Queue || queue.Order.Ordering == KeyOrdering.None)
+        {
+            state.Move(run, queue);
+        }
+
         return ResultCode.Done;
     }
 
@@ -145,7 +149,7 @@ internal sealed class ChangeRules(ModelState state)
         }
 
         var capacity = state.Namespaces[run.Queue.Namespace].CapacityFor(run.Spec, state);
-        if (capacity != ResultCode.Done)
+        if (capacity != ResultCode.Done && !run.IsBlocking)
         {
             return capacity;
         }

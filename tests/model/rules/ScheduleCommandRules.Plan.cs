@@ -52,7 +52,6 @@ internal sealed partial class ScheduleCommandRules
             schedule.IsExhausted = false;
         }
 
-        schedule.MovedAfterMs = null;
         Skip(schedule, in step);
 
         foreach (var (taken, planned) in step.Occurrences.Index())

@@ -192,6 +192,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             known.KnownMs = known.IsPaused || known.IsBackfill || (hasMoved && spec.Rules.MovesOccurrences)
                 ? known.KnownMs
                 : hasMoved ? Math.Max(known.KnownMs, state.ClockMs) : known.CameToMs(state);
+            known.KnownMs = hasMoved && spec.Rules.HasFixedDelay ? state.ClockMs : known.KnownMs;
         }
 
         // A schedule cannot become a backfill later, or stop being one.

@@ -98,19 +98,36 @@ public sealed class NamedCalendarTests : IDisposable
         Assert.Equal(outcome, Assert.Single(_outcomes).Line.Outcome);
     }
 
-    [Fact]
-    public void A_new_schedule_does_not_run_an_occurrence_that_was_moved_to_before_its_creation()
+    [Theory]
+    [InlineData(null, "2027-02-28 17:00", 0)]
+    [InlineData("2027-01-31", "2027-02-28 17:00", 1)]
+    [InlineData("2027-06-01", "2027-01-31 17:00", 0)]
+    public void An_occurrence_that_is_moved_to_before_the_put_runs_only_if_the_calendar_moves_it_back(
+        string? newHoliday, string firstRun, int missed)
     {
-        _nowMs = MsOf("2027-01-30 12:00");
-        PutCalendar();
+        _nowMs = MsOf("2027-01-30 18:00");
+        PutEveryDayExcept("2027-01-30/2027-01-31");
         PutSchedule("0 17 L * *", V1.NonBusinessDayPolicy.Previous);
-        RunUntil("2027-01-30 13:00");
+        RunUntil("2027-01-30 19:00");
 
-        PutCalendar("2027-06-01");
-        RunUntil("2027-02-27 00:00");
+        if (newHoliday is not null)
+        {
+            PutEveryDayExcept(newHoliday);
+        }
 
-        Assert.Equal(("2027-02-28 17:00", "2027-02-26 17:00"), Assert.Single(Runs));
-        Assert.Single(_outcomes);
+        RunUntil("2027-03-01 00:00");
+        Assert.Equal((firstRun, missed), (Runs[0].At, CountOf(ScheduleOutcome.SkippedMisfire)));
+
+        void PutEveryDayExcept(string dates) => Apply(
+            CalendarCodec.Read("default", new V1.CalendarSpec { Name = "c", Dates = { dates }, Weekend = { "none" } }));
+    }
+
+    [Fact]
+    public void Days_before_1970_are_business_days_like_any_other()
+    {
+        var calendar = new BusinessCalendar([new DateRange(0, 0)], [DayOfWeek.Wednesday]);
+
+        Assert.Equal((-2, 1), (calendar.Previous(0), calendar.Next(-1)));
     }
 
     [Theory]

@@ -95,9 +95,16 @@ internal sealed partial class ReadyRuns
 
         ref var order = ref OrderOf(ticket.Seq);
         CountBehind(queue, ref order, -1);
-        if (order.Behind == 0)
+
+        // Without compaction, jobs that are replaced behind a blocked head would grow the list without limit.
+        var isWasteful = order.Tickets.Count > (2 * order.Behind) + StaleTicketsMin;
+        for (var left = isWasteful ? order.Tickets.Count : 0; left > 0; left--)
         {
-            order.Tickets.Clear(pool);
+            var kept = order.Tickets.RemoveFirst(pool);
+            if (runs.IsReadyFor(in kept))
+            {
+                order.Tickets.Append(pool, in kept);
+            }
         }
 
         return true;

@@ -68,6 +68,14 @@ internal static class ScenarioLanguage
             "set-back" => new RewindTime(
                 settings.Number("by", 0), (int)settings.Number("number", engine.State.Rewinds)),
             "advance" => new AdvanceTime(settings.Number("to", long.MaxValue)),
+            _ => ParseWorkerCommand(words[0], names, settings),
+        };
+    }
+
+    private static Command ParseWorkerCommand(string verb, string[] names, Settings settings)
+    {
+        return verb switch
+        {
             "open" => Open(names, settings),
             "grant" => Grant(Session(names), settings),
             "ack" => new AckRuns(Session(names), default, 0, default, [Item(names[1], names[2], settings)])
@@ -84,7 +92,7 @@ internal static class ScenarioLanguage
             {
                 IsStartUnknown = names.Contains("unheard"),
             },
-            _ => throw new FormatException($"Unknown verb '{words[0]}'."),
+            _ => throw new FormatException($"Unknown verb '{verb}'."),
         };
     }
 
