@@ -45,7 +45,7 @@ public sealed class GoldenTests
             nameof(PutQueue),
             """
             04 0473686f70 046d61696c 05 e807 80dddb01 00 a0f736 00 00 64 00 00 00 02 0a e807 03 01 18 c0cf24
-            0900000000000000 00
+            0900000000000000 00 02
             """
         },
         {
@@ -85,12 +85,13 @@ public sealed class GoldenTests
             nameof(PutSchedules),
             """
             11 0473686f70 07 01046d61696c 01 03 076e696768746c79 4d 00 00 cdab000000000000 00 00 60 00
-            01 02 02 e807 8827 0a fa01 a846 ac02 07 03 01 056461696c79 8827
+            01 02 02 e807 8827 0a fa01 a846 ac02 07 03 01 01 026465 01 056461696c79 8827
             """
         },
         { nameof(ChangeSchedules), "12 0473686f70 07 01 076e696768746c79 03 03776879" },
-        { nameof(PlanOccurrences), "13 02 01 1f 4d 4e e807 d00f d00f 03 01 8827 ac02 01 a09c01"
-            + " 00 07 6e696768746c79 0000000000000000 00 00 60 05 68656c6c6f ec27 02 9e9c01 01" },
+        { nameof(PlanOccurrences), "13 02 01 3f 4d 4e e807 d00f d00f 03 01 8827 ac02 01 a09c01"
+            + " 00 07 6e696768746c79 0000000000000000 00 00 60 05 68656c6c6f ec27 02 9e9c01 01"
+            + " 06 05 01 9423 f823 02 01" },
         { nameof(InstallTimeZoneData), "14 05 3230323661 05 7a6f6e6573 ac02 4d 0900000000000000" },
         {
             nameof(ClaimScheduleSet),
@@ -101,9 +102,9 @@ public sealed class GoldenTests
             "1d 026369 20 0000000000000000000000000000000000000000000000000000000000000000 02 0102 09"
         },
         { nameof(RevokeTokens), "1e 026369 03" },
+        { nameof(PutSetting), "24 046d61696c 0178" },
         { nameof(PutCalendar), "2b 0473686f70 026465 0178 a09c01" },
         { nameof(DeleteCalendar), "2c 0473686f70 026465" },
-        { nameof(PutSetting), "24 046d61696c 0178" },
         { nameof(StepTime), "15 0504030201000000" },
         { nameof(RewindTime), "1a 0504030201000000 ac02" },
         { nameof(ResumeCluster), "1b 0504030201000000" },
