@@ -296,7 +296,7 @@ internal sealed class HelpWithExamples(HelpAction inner) : SynchronousCommandLin
               schedules:
                 - name: backup
                   time_zone: Europe/Berlin
-                  cron: 30 2 * * *                # or a list; or every, every_days, rrule, at, fixed_delay
+                  cron: 30 2 * * *                # or a list; or every, every_days, rrule, at, fixed_delay, manual
                   overlap: BUFFER_ONE
                   misfire: LATEST
                   job: {type: backup, queue: ops, payload: all, run_timeout: 2h}

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using Sched.Sdk;
 using Timestamp = Google.Protobuf.WellKnownTypes.Timestamp;
 
@@ -54,17 +53,7 @@ internal sealed class SubmitCommand
     private readonly Option<int?> _priority = CheckedOption.Number(
         "--priority", "0-7", "Priority: 0 is the most urgent, 7 the least. Default: 3.", 0, 7);
 
-    private readonly EmptyAllowedOption _payload = new("--payload")
-    {
-        Description = "The payload for the handler, as text.",
-        HelpName = "TEXT",
-    };
-
-    private readonly Option<string?> _payloadFile = new("--payload-file")
-    {
-        Description = "Read the payload from a file, or from standard input with '-'.",
-        HelpName = "FILE|-",
-    };
+    private readonly PayloadOptions _payload = new("The payload for the handler, as text.");
 
     private readonly Option<string[]> _header = NamedValues.NewOption(
         "--header", "Header for the handler. Can be repeated.");
@@ -132,7 +121,7 @@ internal sealed class SubmitCommand
 
     private IEnumerable<Option> All() =>
     [
-        _type, _id, _queue, _key, _due, _priority, _payload, _payloadFile, _header, _label, _runbook, _batch,
+        _type, _id, _queue, _key, _due, _priority, _payload.Text, _payload.File, _header, _label, _runbook, _batch,
         .. _policies.All, _wait, _from, _again,
     ];
 
@@ -212,26 +201,13 @@ internal sealed class SubmitCommand
             Due = due,
             Delay = delay,
             Priority = parsed.GetValue(_priority),
-            Payload = ReadPayload(parsed, environment),
+            Payload = _payload.Read(parsed, environment) ?? [],
             Headers = NamedValues.Read(parsed, _header),
             Labels = NamedValues.Read(parsed, _label),
             Runbook = parsed.GetValue(_runbook),
             Batch = parsed.GetValue(_batch),
         };
         return _policies.AddTo(job, parsed);
-    }
-
-    private byte[] ReadPayload(ParseResult parsed, CliEnvironment environment)
-    {
-        var (text, file) = (parsed.GetValue(_payload), parsed.GetValue(_payloadFile));
-        if (text is not null && file is not null)
-        {
-            throw new UsageException("--payload and --payload-file are mutually exclusive. Remove one.");
-        }
-
-        return file is null
-            ? Encoding.UTF8.GetBytes(text ?? "")
-            : InputFile.ReadBytes(environment, file, "--payload-file");
     }
 
     internal static V1.SubmitJobResponse ToMessage(SubmittedJob job) => new()

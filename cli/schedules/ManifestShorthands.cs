@@ -12,7 +12,8 @@ internal static class ManifestShorthands
     private const string FormerLateAfter = "grace";
 
     // The keys that define when a schedule fires. Every schedule needs at least one.
-    private static readonly string[] Times = ["cron", "every", "every_days", "rrule", "at", "fixed_delay", "times"];
+    private static readonly string[] Times =
+        ["cron", "every", "every_days", "rrule", "at", "fixed_delay", "manual", "times"];
 
     private static readonly string[] OfSchedule = ["namespace", "description", FormerLateAfter];
 
@@ -35,8 +36,8 @@ internal static class ManifestShorthands
         if (Times.All(key => schedule[key] is null))
         {
             throw new UsageException(
-                $"Line {schedule.Line}: the schedule has no recurrence. Set cron, every, every_days, rrule, at or "
-                + "fixed_delay.");
+                $"Line {schedule.Line}: the schedule has no recurrence. Set cron, every, every_days, rrule, at, "
+                + "fixed_delay or manual.");
         }
     }
 

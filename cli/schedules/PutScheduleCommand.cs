@@ -36,6 +36,11 @@ internal sealed class PutScheduleCommand
         HelpName = "DURATION",
     };
 
+    private readonly Option<bool> _manual = new("--manual")
+    {
+        Description = "Run only when triggered. Removes the times, and the policies that depend on them.",
+    };
+
     private readonly Option<string[]> _rrule = new("--rrule")
     {
         Description = "An RFC 5545 recurrence rule, DAILY to YEARLY.",
@@ -142,8 +147,8 @@ internal sealed class PutScheduleCommand
         _lateAfter.Aliases.Add("--grace"); // Its previous name.
         var command = new Command(name, description)
         {
-            _name, _cron, _every, _fixedDelay, _rrule, _at, _exclude, _zone, _type, _queue, _payload, _overlap,
-            _misfire, _lateAfter, _spread, _runbook, _calendar.Name, _calendar.Policy,
+            _name, _cron, _every, _fixedDelay, _manual, _rrule, _at, _exclude, _zone, _type, _queue, _payload,
+            _overlap, _misfire, _lateAfter, _spread, _runbook, _calendar.Name, _calendar.Policy,
         };
         command.AddOptions(_retry.All.Concat(_call.All).Append(_ping.Option).Append(_ping.NewAddress));
         command.SetAction(globals, environment, async (context, parsed, stop) =>
@@ -151,6 +156,7 @@ internal sealed class PutScheduleCommand
             _ping.Check(parsed);
             RejectOverridden(parsed, _call.Url, _type);
             RejectOverridden(parsed, _fixedDelay, _cron, _every, _rrule, _at, _exclude, _ping.Option);
+            RejectOverridden(parsed, _manual, _cron, _every, _fixedDelay, _rrule, _at, _exclude, _ping.Option);
             RejectOverridden(parsed, _ping.Option, [_type, _queue, .. _call.All]);
             ForeignCronDetector.Warn(parsed.GetValue(_cron) ?? [], environment, context.Printer.IsJson);
             var result = await context.CallAsync(client => call(parsed, client, stop));
@@ -252,16 +258,27 @@ internal sealed class PutScheduleCommand
             Times = new ScheduleTimes(),
             Job = new JobRequest { Type = type },
         });
-        return request.Times is { Cron: [], Every: [], RRule: [], At: [], FixedDelay: null }
-            ? throw new UsageException("No recurrence specified. Use --cron, --every, --fixed-delay, --rrule or --at.")
+        return request.Times is { Cron: [], Every: [], RRule: [], At: [], FixedDelay: null, Manual: false }
+            ? throw new UsageException(
+                "No recurrence specified. Use --cron, --every, --fixed-delay, --rrule, --at or --manual.")
             : request;
     }
+
+    // Keeps only the settings that apply without times, because no option removes the others.
+    private static ScheduleRequest AsManual(ScheduleRequest request) => request with
+    {
+        Times = new ScheduleTimes { Manual = true, TimeZone = request.Times.TimeZone },
+        Policy = request.Policy.Overlap == Overlap.AllowAll
+            ? new SchedulePolicy { MaxConcurrency = request.Policy.MaxConcurrency, Overlap = Overlap.AllowAll }
+            : new SchedulePolicy { MaxConcurrency = request.Policy.MaxConcurrency },
+    };
 
     // Applies the command-line options to a definition; settings without an option keep their values. Any of --cron,
     // --every, --fixed-delay, --rrule and --at replaces all existing recurrence rules, so a new cron pattern also
     // removes an old interval.
     private ScheduleRequest Change(ParseResult parsed, ScheduleRequest request)
     {
+        request = parsed.GetValue(_manual) ? AsManual(request) : request;
         var isNewTimes = new Option[] { _cron, _every, _fixedDelay, _rrule, _at }
             .Any(option => parsed.GetResult(option) is not null);
         var times = !isNewTimes ? request.Times : request.Times with
@@ -272,6 +289,7 @@ internal sealed class PutScheduleCommand
             RRule = parsed.GetValue(_rrule) ?? [],
             At = parsed.GetValue(_at) ?? [],
             FixedDelay = parsed.GetValue(_fixedDelay),
+            Manual = false,
         };
 
         // These settings belong to the replaced rules, and no option removes them.

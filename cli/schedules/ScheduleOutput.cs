@@ -49,6 +49,7 @@ internal static class ScheduleOutput
                 StateOf(schedule),
                 schedule.Description,
                 FollowsActiveRun(schedule) ? AfterActiveRun
+                    : schedule.Request.Times.Manual ? "manual"
                     : schedule.Next.Count == 0 ? ""
                     : TimeText.Relative(schedule.Next[0].Due, now),
                 TimeText.Relative(schedule.LastSuccess, now),

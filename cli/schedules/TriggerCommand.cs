@@ -11,6 +11,7 @@ internal static class TriggerCommand
     {
         var name = ScheduleCommands.NewName();
         var operation = ScheduleCommands.NewOperation();
+        var payload = new PayloadOptions("The payload for this run, as text. Default: the schedule's payload.");
         var wait = new Option<bool>("--wait", "-w")
         {
             Description =
@@ -19,12 +20,15 @@ internal static class TriggerCommand
         };
         var command = new Command("trigger", "Runs a schedule's job immediately. This counts as a run of the schedule.")
         {
-            name, wait, operation,
+            name, payload.Text, payload.File, wait, operation,
         };
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
-            var job = await context.CallAsync(client => client.Schedules.TriggerAsync(
-                parsed.GetValue(name)!, parsed.GetValue(operation), stop));
+            var (schedule, id) = (parsed.GetValue(name)!, parsed.GetValue(operation));
+            var bytes = payload.Read(parsed, environment);
+            var job = await context.CallAsync(client => bytes is null
+                ? client.Schedules.TriggerAsync(schedule, id, stop)
+                : client.Schedules.TriggerWithPayloadAsync(schedule, bytes, id, stop));
             if (parsed.GetValue(wait))
             {
                 return await WaitAsync(context, job.Id, stop);

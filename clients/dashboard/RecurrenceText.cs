@@ -6,10 +6,13 @@ namespace Sched.Dashboard;
 
 /// <summary>
 /// A schedule's recurrence as a string: a cron pattern, an interval such as <c>every 15m</c>, a fixed delay such as
-/// <c>delay 15m</c>, a recurrence rule or a timestamp. Multiple rules are separated by a semicolon and a space.
+/// <c>delay 15m</c>, a recurrence rule, a timestamp or <c>manual</c>. Multiple rules are separated by a semicolon and a
+/// space.
 /// </summary>
 public static partial class RecurrenceText
 {
+    public const string Manual = "manual";
+
     private const string Delay = "delay ";
     private const string Between = "; ";
     private const string Every = "every ";
@@ -22,6 +25,7 @@ public static partial class RecurrenceText
         .. times.RRule,
         .. times.At,
         .. times.FixedDelay is { } delay ? [$"{Delay}{delay}"] : (string[])[],
+        .. times.Manual ? [Manual] : (string[])[],
     ]);
 
     /// <summary>
@@ -29,7 +33,16 @@ public static partial class RecurrenceText
     /// </summary>
     public static ScheduleTimes Change(ScheduleTimes times, string text)
     {
-        var changed = times with { Cron = [], Every = [], EveryDays = null, RRule = [], At = [], FixedDelay = null };
+        var changed = times with
+        {
+            Cron = [],
+            Every = [],
+            EveryDays = null,
+            RRule = [],
+            At = [],
+            FixedDelay = null,
+            Manual = false,
+        };
         const StringSplitOptions Options = StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries;
         return text.Split(Between, Options).Aggregate(changed, Add);
     }
@@ -41,6 +54,8 @@ public static partial class RecurrenceText
         // The phase and the DST policies belong to the replaced rules, and the form cannot remove them.
         : rule.StartsWith(Delay, StringComparison.Ordinal) && times.FixedDelay is null
             ? times with { FixedDelay = rule[Delay.Length..], Phase = null, DstGap = null, DstRepeat = null }
+        : rule == Manual
+            ? times with { Manual = true, Phase = null, DstGap = null, DstRepeat = null, Start = null, End = null }
         : rule.Contains("FREQ=", StringComparison.Ordinal) ? times with { RRule = [.. times.RRule, rule] }
         : PointForm().IsMatch(rule) ? times with { At = [.. times.At, rule] }
         : times with { Cron = [.. times.Cron, rule] };

@@ -105,6 +105,7 @@ internal static class ScheduleFile
             .. times.Rrule.Select(static rule => new RRuleSpec(rule)),
             .. times.At.Select(static at => new AtSpec(at)),
             .. times.FixedDelay.Length == 0 ? (TimeSpec[])[] : [new FixedDelaySpec(times.FixedDelay)],
+            .. times.Manual ? [new ManualSpec()] : (TimeSpec[])[],
         ];
         return times.EveryDays is not { } days
             ? specs

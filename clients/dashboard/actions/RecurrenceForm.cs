@@ -16,6 +16,7 @@ public static partial class RecurrenceForm
         ("day", "Each day"), ("workday", "Each workday"), ("week", "Each week"),
         ("otherweek", "Every other week, from"),
         ("month", "Each month, on a date"), ("nth", "Each month, on a weekday"), (Pattern, "Custom pattern"),
+        (RecurrenceText.Manual, "Only when triggered"),
     ];
 
     public static IReadOnlyList<(string Value, string Text)> Places { get; } =
@@ -61,13 +62,14 @@ public static partial class RecurrenceForm
             _ => "",
         };
         return kind == "otherweek" ? $"every 14 days at {time} from {from}"
+            : kind == RecurrenceText.Manual ? kind
             : days.Length == 0 ? typed
             : TimeOnly.TryParse(time, CultureInfo.InvariantCulture, out var at) ? $"{at.Minute} {at.Hour} {days}"
             : "";
     }
 
     private static string KindOf(Match known, string present) =>
-        !known.Success ? present.Length == 0 ? "day" : Pattern
+        !known.Success ? present switch { "" => "day", RecurrenceText.Manual => present, _ => Pattern }
         : known.Groups["from"].Success ? "otherweek"
         : known.Groups["date"].Success ? "month"
         : known.Groups["place"].Success ? "nth"

@@ -98,7 +98,10 @@ internal static class ScheduleCommands
                     maxConcurrency: InputParser.Number(form["together"].ToString()) ?? 1);
                 return backfill;
             case "trigger":
-                return (await schedules.TriggerAsync(name)).Id;
+                var run = TriggerForm.ReadOverride(form) is { } payload
+                    ? await schedules.TriggerWithPayloadAsync(name, payload)
+                    : await schedules.TriggerAsync(name);
+                return run.Id;
         }
 
         return "";

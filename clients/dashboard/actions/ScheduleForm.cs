@@ -99,6 +99,7 @@ public sealed class ScheduleForm
             options.AddRange(times.RRule.Select(static text => ("--rrule", text)));
             options.AddRange(times.At.Select(static text => ("--at", text)));
             AddIf("--fixed-delay", times.FixedDelay ?? "", "");
+            AddIf("--manual", times.Manual ? "true" : "", "");
         }
 
         AddIf("--timezone", times.TimeZone, IsNew ? "UTC" : Present.Times.TimeZone);

@@ -10,6 +10,9 @@ public static class ScheduleProperties
         schedule is { State: ScheduleState.Active, Running.Count: > 0, RunsLeft: not 0 }
         && schedule.Request.Times.FixedDelay is not null;
 
+    /// <summary>Whether the schedule has times that can be missed or backfilled.</summary>
+    public static bool HasFixedTimes(ScheduleRequest schedule) => schedule.Times is { FixedDelay: null, Manual: false };
+
     public static IEnumerable<(string Name, string Text)> Of(ScheduleRequest schedule)
     {
         var (times, rules, job) = (schedule.Times, schedule.Policy, schedule.Job);
@@ -30,7 +33,7 @@ public static class ScheduleProperties
             yield return ("Max attempts", NumberText.Count(retry.MaxAttempts));
         }
 
-        if (times.FixedDelay is null)
+        if (HasFixedTimes(schedule))
         {
             yield return ("Missed runs", rules.Misfire switch
             {

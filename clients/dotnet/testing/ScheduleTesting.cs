@@ -22,7 +22,7 @@ public static class ScheduleTesting
 
         /// <summary>
         /// Lists the occurrences in a time range. With a fixed delay, these are the earliest possible times, as if the
-        /// first run were due at <paramref name="from"/> and runs took no time.
+        /// first run were due at <paramref name="from"/> and runs took no time. A manual schedule has none.
         /// </summary>
         /// <param name="from">The start of the range, inclusive.</param>
         /// <param name="to">The end of the range, exclusive.</param>

@@ -8,6 +8,7 @@ import { type BatchOptions, batchOptions, type JobOptions } from "./options.js";
 import { ScheduleSet } from "./schedule-set.js";
 import { Submitter } from "./submitter.js";
 import { Transport } from "./transport.js";
+import { type TriggerOptions, trigger } from "./trigger.js";
 import {
   type Duration,
   fields,
@@ -118,6 +119,11 @@ export class Sched {
   /** Looks up a job. Throws `SchedError` with the reason `JOB_NOT_FOUND` if it does not exist. */
   handle(id: string): Promise<JobHandle> {
     return JobHandle.find(this.#transport, id);
+  }
+
+  /** Runs a schedule's job once, now, optionally with another payload. */
+  trigger(schedule: string, options: TriggerOptions = {}): Promise<JobHandle> {
+    return trigger(this.#transport, schedule, options);
   }
 
   /** Cancels the waiting job and the running job of a unique key, and returns them. The key need not have a job. */

@@ -15,6 +15,7 @@ import {
 import { type ScheduleOptions, scheduleOptions } from "./schedule-options.js";
 import type { Submitter } from "./submitter.js";
 import type { Transport } from "./transport.js";
+import { type TriggerOptions, trigger } from "./trigger.js";
 import { nonEmptyText } from "./validation.js";
 import type { WireJobSpec, WireScheduleSpec } from "./wire.js";
 
@@ -95,6 +96,11 @@ export class JobDefinition<Payload, Result> {
       name: nonEmptyText(name, "The schedule name"),
       job: buildSpec(this.#defaults, job as Record<string, unknown>, payload),
     });
+  }
+
+  /** Like `Sched.trigger`, but with this definition's types. The schedule must run this job type. */
+  trigger(schedule: string, options: TriggerOptions<Payload> = {}): Promise<JobHandle<Result>> {
+    return trigger(this.#services.transport, schedule, options, this.type);
   }
 
   /** Like `Sched.handle`, but with this definition's result type. */

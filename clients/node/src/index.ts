@@ -28,6 +28,7 @@ export type {
   UniqueKey,
 } from "./options.js";
 export type { ScheduleOptions } from "./schedule-options.js";
+export type { TriggerOptions } from "./trigger.js";
 export type { Duration, Time } from "./validation.js";
 export type { Handler, JobContext } from "./worker/context.js";
 export type { WorkerOptions } from "./worker/settings.js";

@@ -28,6 +28,8 @@ export type ScheduleOptions = Optional<{
   everyDays: { days: number; at: OneOrMany<string>; anchor?: string | undefined };
   /** The time from the end of a run to the next run. Excludes other rules, jitter, `overlap` and `misfire`. */
   fixedDelay: Duration;
+  /** The schedule has no times, and runs only when it is triggered. */
+  manual: boolean;
   /** RFC 5545 recurrence rules. */
   rrule: OneOrMany<string>;
   /** One-off times. A string without a UTC offset is in the schedule's time zone. */
@@ -88,6 +90,7 @@ export const scheduleOptions = message({
   phase: time,
   everyDays: message({ days: integer, at: list(text), anchor: text }),
   fixedDelay: duration,
+  manual: flag,
   rrule: list(text),
   at: list(time),
   exclude: list(text),

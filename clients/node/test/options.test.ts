@@ -214,7 +214,7 @@ describe("job options", { concurrency: 4 }, () => {
   });
 });
 
-const SCHEDULE: Complete<Omit<ScheduleOptions, "fixedDelay" | "calendar" | "nonBusinessDay">> = {
+const SCHEDULE: Complete<Omit<ScheduleOptions, "fixedDelay" | "manual" | "calendar" | "nonBusinessDay">> = {
   cron: ["@yearly", "@monthly"],
   every: "90h",
   phase: new Date(FUTURE),
@@ -272,6 +272,21 @@ it("a fixed delay is stored", async (t) => {
   assertStored(await read("schedules/s"), { fixed_delay: "90s" });
 });
 
+it("a manual schedule runs with the stored or the given payload", async (t) => {
+  const { sched, read } = await connect({ name: "app" });
+  const echo = sched.job("t", {}, (text: string) => text);
+  echo.schedule("s", { manual: true, maxConcurrency: 5 }, "stored");
+  work(t, sched);
+  await eventually(async () => (await read("schedules")).schedules[0]);
+
+  const own = { payload: "own", operationId: "1" };
+  const runs = [await sched.trigger("s"), await echo.trigger("s", own)];
+
+  assert.deepEqual(await Promise.all(runs.map((run) => run.result())), ["stored", "own"]);
+  assert.equal((await echo.trigger("s", own)).duplicate, true);
+  await assert.rejects(sched.job("other", {}).trigger("s"), TypeError);
+});
+
 it("every field of the protocol has an option", async () => {
   const { schemas } = (await new Sched().call<Json>("GET", "/v1/openapi.json")).components;
   const missing = (schema: string, options: object, ...others: string[]) =>
@@ -282,7 +297,7 @@ it("every field of the protocol has an option", async () => {
 
   assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob), []);
   assert.deepEqual(missing("RetryPolicy", OPTIONS.retry, "delays"), []);
-  const testedAlone = ["fixed_delay", "calendar", "non_business_day"];
+  const testedAlone = ["fixed_delay", "manual", "calendar", "non_business_day"];
   assert.deepEqual(missing("ScheduleSpec", SCHEDULE, ...testedAlone, "name", "times", "policy"), []);
 
   // Only an outbox needs versions.

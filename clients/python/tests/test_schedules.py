@@ -177,6 +177,24 @@ async def test_a_fixed_delay_is_stored(url: str, name: str) -> None:
     assert (await sched.call("GET", f"/v1/schedules/{name}"))["fixed_delay"] == "90000ms"
 
 
+async def test_a_manual_schedule_runs_with_the_stored_or_the_given_payload(url: str, name: str) -> None:
+    sched = AsyncSched(url, name=name)
+
+    @sched.job(queue=name)
+    def greet(who: str) -> str:
+        return who
+
+    sched.schedule(name, greet.prepare("stored"), manual=True, max_concurrency=5)
+    async with sched.worker():
+        await eventually(lambda: sched.call("GET", f"/v1/schedules?contains={name}"), lambda page: page["schedules"])
+        runs = [await sched.trigger(name, each) for each in (None, greet.prepare("typed"), {"who": "raw"})]
+        assert [await run.result() for run in runs] == ["stored", "typed", "raw"]
+
+    assert [(await sched.trigger(name, "a", operation_id="1")).duplicate for _ in range(2)] == [False, True]
+    with pytest.raises(ValueError, match="other"):
+        await sched.trigger(name, sched.prepare("other"))
+
+
 def test_an_invalid_declaration_is_rejected() -> None:
     sched = Sched(name="app")
     sched.schedule("taken", "t", cron=YEARLY)

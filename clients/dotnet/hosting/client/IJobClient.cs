@@ -57,6 +57,20 @@ public interface IJobClient : IJobWriter
         string id, TimeSpan? after = null, DateTimeOffset? at = null, CancellationToken cancellationToken = default);
 
     /// <summary>
+    /// Runs a schedule's job once, now, with this message instead of the stored message. All other settings come from
+    /// the schedule. To run the stored message, use <see cref="ScheduleClient.TriggerAsync"/>.
+    /// </summary>
+    /// <typeparam name="T">The message type of the schedule's job.</typeparam>
+    /// <param name="name">The schedule's name.</param>
+    /// <param name="message">The message for this run.</param>
+    /// <param name="operationId">An idempotency key of 1 to 18 characters. Default: a new ID.</param>
+    /// <param name="cancellationToken">Stops waiting for the response.</param>
+    /// <exception cref="ArgumentException">The schedule runs another job type than the message's.</exception>
+    /// <exception cref="SchedException">See <see cref="ScheduleClient.TriggerWithPayloadAsync"/>.</exception>
+    Task<JobHandle> TriggerScheduleAsync<T>(
+        string name, T message, string? operationId = null, CancellationToken cancellationToken = default);
+
+    /// <summary>
     /// Streams a job's current state and then its changes, such as attempts and progress, until it has finished.
     /// Intermediate updates may be skipped; the final update never is. For a job that may still be in the outbox, use
     /// <see cref="JobHandle.WatchAsync"/>.

@@ -64,6 +64,28 @@ internal sealed class JobClient(
         await client.Schedules.PutAsync(schedule, cancellationToken);
     }
 
+    public async Task<JobHandle> TriggerScheduleAsync<T>(
+        string name, T message, string? operationId, CancellationToken cancellationToken)
+    {
+        var job = factory.For(typeof(T), message);
+
+        // Inside a TransactionScope, nothing is awaited before the trigger; see WaitForNodeAsync.
+        if (Transaction.Current is null)
+        {
+            await WaitForNodeAsync(cancellationToken);
+            var type = (await client.Schedules.GetAsync(name, cancellationToken)).Request.Job.Type;
+            if (type != job.Type)
+            {
+                throw new ArgumentException(
+                    $"The schedule '{name}' runs jobs of type '{type}', not '{job.Type}'. Pass a message of that type.",
+                    nameof(message));
+            }
+        }
+
+        return new JobHandle(
+            client, await client.Schedules.TriggerWithPayloadAsync(name, job.Payload, operationId, cancellationToken));
+    }
+
     public async Task DeleteScheduleAsync(string name, CancellationToken cancellationToken)
     {
         await WaitForNodeAsync(cancellationToken);

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Google.Protobuf;
 using Grpc.Core;
 using V1Schedules = Sched.V1.ScheduleService.ScheduleServiceClient;
 
@@ -401,24 +402,27 @@ public sealed class ScheduleClient
     /// its limit of active runs.
     /// </exception>
     public Task<SubmittedJob> TriggerAsync(
-        string name, string? operationId = null, CancellationToken cancellationToken = default)
-    {
-        ArgumentException.ThrowIfNullOrEmpty(name);
-        AmbientTransaction.ThrowIfAny();
-        return _core.Executor.RunAsync(async () =>
-        {
-            var request = new V1.TriggerScheduleRequest
-            {
-                Namespace = _namespace,
-                Name = name,
-                OperationId = operationId ?? NewOperation(),
-            };
-            var answer = Messages.ToSubmitted(await _core.Caller.CallAsync(
-                (invoker, options) => new V1Schedules(invoker).TriggerScheduleAsync(request, options),
-                cancellationToken));
-            return operationId is null ? answer with { IsDuplicate = false } : answer;
-        });
-    }
+        string name, string? operationId = null, CancellationToken cancellationToken = default) =>
+        SendTriggerAsync(name, payload: null, operationId, cancellationToken);
+
+    /// <summary>
+    /// Like <see cref="TriggerAsync"/>, but replaces the payload for this run. The content type stays the same. It
+    /// also requires the role for submitting such a job.
+    /// </summary>
+    /// <param name="name">The schedule's name.</param>
+    /// <param name="payload">The run's payload, which may be empty. Up to 64 KiB together with follow-ups.</param>
+    /// <param name="operationId">An idempotency key; see <see cref="TriggerAsync"/>.</param>
+    /// <param name="cancellationToken">Cancels the request. The job may still be submitted.</param>
+    /// <exception cref="SchedException">
+    /// As for <see cref="TriggerAsync"/>; <see cref="ErrorReasons.JobIdReused"/>: the operation ID was already used
+    /// with another payload.
+    /// </exception>
+    public Task<SubmittedJob> TriggerWithPayloadAsync(
+        string name,
+        ReadOnlyMemory<byte> payload,
+        string? operationId = null,
+        CancellationToken cancellationToken = default) =>
+        SendTriggerAsync(name, ByteString.CopyFrom(payload.Span), operationId, cancellationToken);
 
     /// <summary>
     /// Runs the occurrences in a past period, oldest first, using the schedule's current definition. Occurrences that
@@ -498,4 +502,29 @@ public sealed class ScheduleClient
                 (invoker, options) => call(new V1Schedules(invoker), request, options), cancellationToken);
             return part.Zip(response.Results, Messages.ToSchedule);
         });
+
+    private Task<SubmittedJob> SendTriggerAsync(
+        string name, ByteString? payload, string? operationId, CancellationToken cancellationToken)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        AmbientTransaction.ThrowIfAny();
+        return _core.Executor.RunAsync(async () =>
+        {
+            var request = new V1.TriggerScheduleRequest
+            {
+                Namespace = _namespace,
+                Name = name,
+                OperationId = operationId ?? NewOperation(),
+            };
+            if (payload is not null)
+            {
+                request.Payload = payload;
+            }
+
+            var answer = Messages.ToSubmitted(await _core.Caller.CallAsync(
+                (invoker, options) => new V1Schedules(invoker).TriggerScheduleAsync(request, options),
+                cancellationToken));
+            return operationId is null ? answer with { IsDuplicate = false } : answer;
+        });
+    }
 }

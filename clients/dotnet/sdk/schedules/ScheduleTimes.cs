@@ -80,6 +80,16 @@ public sealed record ScheduleTimes
     }
 
     /// <summary>
+    /// Whether the schedule has no times, and runs only when it is triggered. Of the other timing properties and the
+    /// policy, only the time zone, the concurrency limit and <see cref="Overlap.AllowAll"/> apply. Default: false.
+    /// </summary>
+    public bool Manual
+    {
+        get => Proto.Manual;
+        init => Proto.Manual = value;
+    }
+
+    /// <summary>
     /// Local dates to skip: a single date such as <c>2026-12-24</c>, or an inclusive range of two dates separated by a
     /// slash. Default: none.
     /// </summary>

@@ -155,6 +155,14 @@ class Sched(_Client):
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
         return self._core.submit(keyed(job, key), JobHandle)
 
+    def trigger(self, schedule: str, payload: object = None, *, operation_id: str | None = None) -> JobHandle[Any]:
+        """Runs a schedule's job once, now.
+
+        ``payload`` replaces the stored payload for this run: a JSON value, bytes, or a prepared job of the schedule's
+        type, whose options are not used. ``operation_id`` is an idempotency key of up to 18 characters.
+        """
+        return _io.block_on(self._core.trigger(schedule, payload, operation_id, JobHandle))
+
     def cancel_by_key(self, key: str) -> list[str]:
         """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job."""
         return _io.block_on(self._core.cancel_by_key(key))
@@ -216,6 +224,16 @@ class AsyncSched(_Client):
     async def set(self, key: str, job: PreparedJob[R], /) -> AsyncJobHandle[R]:
         """Submits a job that replaces the waiting job of a unique key, or waits behind its running job."""
         return await self._core.submit_async(keyed(job, key), AsyncJobHandle)
+
+    async def trigger(
+        self, schedule: str, payload: object = None, *, operation_id: str | None = None
+    ) -> AsyncJobHandle[Any]:
+        """Runs a schedule's job once, now.
+
+        ``payload`` replaces the stored payload for this run: a JSON value, bytes, or a prepared job of the schedule's
+        type, whose options are not used. ``operation_id`` is an idempotency key of up to 18 characters.
+        """
+        return await _io.run(self._core.trigger(schedule, payload, operation_id, AsyncJobHandle))
 
     async def cancel_by_key(self, key: str) -> list[str]:
         """Cancels the jobs of a unique key, and returns their IDs. Succeeds if the key has no job."""

@@ -3,6 +3,7 @@
 import asyncio
 import contextlib
 import os
+import secrets
 import time
 from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
 from dataclasses import dataclass
@@ -88,6 +89,26 @@ class Core:
         jobs = list(jobs)
         outcomes = await _io.run(self.submitter.submit_many([self._encode(job) for job in jobs]))
         return self._handles(jobs, outcomes, new_handle)
+
+    async def trigger(self, name: str, payload: object, operation_id: str | None, new_handle: HandleFactory[H]) -> H:
+        path = f"/v1/schedules/{segment(name)}"
+
+        # The run keeps the schedule's content type, which determines how its payload is encoded.
+        job = (await self.transport.call("GET", path))["job"]
+        if not isinstance(payload, PreparedJob):
+            fields = payload_fields(payload, job.get("content_type", ""))
+        elif payload.type == job["type"]:
+            fields = payload._payload
+        else:
+            raise ValueError(f"The schedule '{name}' runs jobs of type '{job['type']}', not '{payload.type}'.")
+        body = {key: value for key, value in fields.items() if key != "content_type"}
+        body["operation_id"] = secrets.token_hex(8) if operation_id is None else operation_id
+        run = await self.transport.call("POST", f"{path}:trigger", body)
+        if operation_id is None:
+            # Only this call's own retry can have used the ID.
+            run["duplicate"] = False
+        handler = self.handlers.get(job["type"])
+        return new_handle(self, run, handler.codec.result if handler else UNTYPED)
 
     async def cancel_by_key(self, key: str) -> list[str]:
         response = await self.transport.call("DELETE", f"/v1/unique-keys/{segment(key)}")

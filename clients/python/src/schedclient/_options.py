@@ -92,6 +92,7 @@ class ScheduleOptions(TypedDict, total=False):
     every: Duration | Sequence[Duration]
     every_days: DayInterval
     fixed_delay: Duration
+    manual: bool
     rrule: str | Sequence[str]
     at: datetime | str | Sequence[datetime | str]
     time_zone: str

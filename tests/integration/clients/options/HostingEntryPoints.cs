@@ -104,7 +104,7 @@ internal static class HostingEntryPoints
     public static EntryPoint<ScheduleRequest> Schedules { get; } = new(
         "Hosting: declared schedule",
         option => option.IsIn(["times", "policy.late_after", .. OfAttribute.Select(static path => $"job.{path}")])
-            && !option.IsIn(ScheduleOptionCases.FixedDelay),
+            && !option.IsIn(ScheduleOptionCases.SoleRules),
         async (OptionFixture context, OptionCase<ScheduleRequest>[] rows) =>
         {
             var all = rows.Aggregate(rows[0].ToPlain(), static (schedule, option) => option.Set!(schedule));

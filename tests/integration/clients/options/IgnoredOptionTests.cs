@@ -77,6 +77,32 @@ public sealed class IgnoredOptionTests(OneNode node) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_schedule_becomes_manual_without_its_timing_policies_and_back()
+    {
+        await SchedctlAsync("schedule put s --cron @yearly --type t --jitter 1m --late-after 1h --exclude 2040-12-24");
+
+        await SchedctlAsync("schedule update s --manual");
+        Assert.Equal(new() { TimeZone = "UTC", Manual = true }, (await _context.ReadScheduleAsync("s")).Times);
+
+        await SchedctlAsync("schedule update s --cron @yearly");
+        Assert.Equal(new() { TimeZone = "UTC", Cron = { "@yearly" } }, (await _context.ReadScheduleAsync("s")).Times);
+    }
+
+    [Theory]
+    [InlineData("stored")]
+    [InlineData("own", "--payload", "own")]
+    [InlineData("", "--payload", "")]
+    public async Task A_trigger_has_the_given_payload_or_else_the_stored_payload(string expected, params string[] flags)
+    {
+        await SchedctlAsync("schedule put s --manual --type t --payload stored");
+
+        await _context.SchedctlAsync(["schedule", "trigger", "s", "--operation", "1", .. flags]);
+
+        var run = await _context.Client.GetAsync("s/trigger-1", TestContext.Current.CancellationToken);
+        Assert.Equal(expected, System.Text.Encoding.UTF8.GetString(run.Payload.Span));
+    }
+
+    [Fact]
     public async Task A_file_with_a_paused_schedule_can_be_applied_again()
     {
         const string File = "{name: s, every: 9h, paused: true, job: {type: t}}";

@@ -35,7 +35,7 @@ internal static class ScheduleEntryPoints
         {
             var schedule = option.ToSchedule();
             schedule["update_mask"] = option.IsInvalid ? "job,policy"
-                : option.IsIn(ScheduleOptionCases.FixedDelay) ? "times.cron,times.fixed_delay"
+                : option.IsIn(ScheduleOptionCases.SoleRules) ? $"times.cron,{option.Path}"
                 : option.IsIn("times.non_business_day") ? "times.calendar,times.non_business_day"
                 : string.Join('.', option.Path.Split('.').Take(2));
             return PostAsync(context, schedule);
@@ -43,7 +43,7 @@ internal static class ScheduleEntryPoints
 
         Create("schedctl: schedule put", InFlags, (context, option) => context.SchedctlAsync(
             ["schedule", "put", option.Path,
-                .. option.IsIn(ScheduleOptionCases.FixedDelay)
+                .. option.IsIn(ScheduleOptionCases.SoleRules)
                     ? option.FlagsWith(("--type", "t"))
                     : option.FlagsWith(("--type", "t"), ("--cron", ScheduleOptionCases.Cron))]),
             OnlyInFiles),

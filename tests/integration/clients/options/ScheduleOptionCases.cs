@@ -10,8 +10,8 @@ internal static class ScheduleOptionCases
 {
     public const string Cron = "0 3 1 1 *";
 
-    /// <summary>The path of the only rule that replaces the plain schedule's cron pattern.</summary>
-    public const string FixedDelay = "times.fixed_delay";
+    /// <summary>The paths of the rules that replace the plain schedule's cron pattern.</summary>
+    public static readonly string[] SoleRules = ["times.fixed_delay", "times.manual"];
 
     private const string EveryDays = """{"every_days": {"days": 2, "at": "09:00", "anchor": "2030-01-02"}}""";
 
@@ -39,6 +39,8 @@ internal static class ScheduleOptionCases
             times => times with { At = ["2040-06-01T10:00:30"] }),
         Times("fixed_delay", """{"cron": [], "fixed_delay": "90h"}""", "--fixed-delay 90h",
             times => times with { Cron = [], FixedDelay = "90h" }),
+        Times("manual", """{"cron": [], "manual": true}""", "--manual true",
+            times => times with { Cron = [], Manual = true }),
         Times("exclude", """{"exclude": "2040-12-24"}""", "--exclude 2040-12-24",
             times => times with { Exclude = ["2040-12-24"] }),
         Times("calendar", """{"calendar": "holidays"}""", "--calendar holidays",

@@ -185,6 +185,7 @@ public sealed class ExplainTests
     [InlineData("schedules:\n- every_days: {days: 1, at: ['09:00', '21:00'], anchor: 2026-01-01}\n", 2)]
     [InlineData("cron: ['0 * * * *', '30 9 * * *']\nstart: 2026-03-06T09:00:00Z\nend: 2026-03-06T11:00:00Z\n", 3)]
     [InlineData("rrule: FREQ=DAILY\nat: 2026-03-06T05:00:00Z\nexclude: [2026-03-07]\n", 2)]
+    [InlineData("manual: true\n", 0)]
     [InlineData("fixed_delay: 5h\nstart: 2026-03-06T10:00:00Z\n", 3)]
     public async Task A_file_can_use_every_key_of_a_schedule(string text, int rows)
     {

@@ -74,6 +74,9 @@ public sealed class ExportTests
           - name: delayed
             fixed_delay: 5m
             job: {type: t}
+          - name: on-demand
+            manual: true
+            job: {type: t}
         """;
 
     private readonly FakeScheduleStore _store = new();
@@ -88,7 +91,7 @@ public sealed class ExportTests
         var applied = await RunAsync("apply --file - --prune -o json", exported);
 
         var changes = applied.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        Assert.Equal(5, changes.Length);
+        Assert.Equal(6, changes.Length);
         Assert.All(changes, change => Assert.Contains("\"result\":\"unchanged\"", change, StringComparison.Ordinal));
 
         // The sample covers every field except "paused", which depends on the current state.

@@ -139,6 +139,19 @@ public sealed class JsonTests
         Assert.Equal(isString ? "\"[1,  2]\"" : "[1,  2]", json.RootElement.GetProperty("payload").GetRawText());
     }
 
+    [Theory]
+    [InlineData("""{"payload": {"a":  1.0}}""", """{"a":  1.0}""")]
+    [InlineData("""{"payload": "text"}""", "text")]
+    [InlineData("""{"payload_base64": "YQ=="}""", "a")]
+    [InlineData("""{"payload": ""}""", "")]
+    [InlineData("""{"payload": null}""", null)]
+    public void A_trigger_reads_its_payload_like_a_job_and_null_is_no_override(string json, string? expected)
+    {
+        var trigger = (TriggerScheduleRequest)Read(TriggerScheduleRequest.Descriptor, json);
+
+        Assert.Equal(expected, trigger.HasPayload ? trigger.Payload.ToStringUtf8() : null);
+    }
+
     private static string ErrorOf(string job) =>
         Assert.Throws<JsonFieldException>(() => Read(JobSpec.Descriptor, job)).Message;
 

@@ -37,7 +37,7 @@ QUIET_PASSES = 3
 
 MAX_MARKS = 1_000
 
-_TIMES = ("cron", "every", "every_days", "rrule", "at", "fixed_delay")
+_TIMES = ("cron", "every", "every_days", "rrule", "at", "fixed_delay", "manual")
 
 
 def declare_schedule(core: Core, name: str, job: PreparedJob[Any] | str, options: Mapping[str, Any]) -> None:
@@ -47,7 +47,7 @@ def declare_schedule(core: Core, name: str, job: PreparedJob[Any] | str, options
         raise ValueError(f"Two schedules have the name '{name}'. Rename one.")
     check_continuation("job", job)
     checked = check_options(options, ScheduleOptions)
-    if not any(rule in checked for rule in _TIMES):
+    if not any(checked.get(rule) for rule in _TIMES):
         raise ValueError(f"The schedule '{name}' would never fire. Set one of: {', '.join(_TIMES)}.")
     _spec_of(core, name, job, checked)
     core.schedules[name] = (job, checked)
