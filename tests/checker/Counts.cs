@@ -88,6 +88,9 @@ internal sealed class Counts
     /// <summary>The number of occurrences that a calendar moved to the time of another.</summary>
     public int MergedOccurrences { get; set; }
 
+    /// <summary>The number of triggered runs with their own payload.</summary>
+    public int PayloadOverrides { get; set; }
+
     /// <summary>The number of missed schedule occurrences that have an outcome.</summary>
     public int LateOccurrences { get; set; }
 
@@ -155,6 +158,7 @@ internal sealed class Counts
         ("occurrences", static counts => counts.Occurrences, 500),
         ("delayed_runs", static counts => counts.DelayedRuns, 20),
         ("merged_occurrences", static counts => counts.MergedOccurrences, 20),
+        ("payload_overrides", static counts => counts.PayloadOverrides, 5),
         ("late_occurrences", static counts => counts.LateOccurrences, 20),
         ("occurrences_handed_over", static counts => counts.OccurrencesHandedOver, 5),
         ("killed_unproposed", static counts => counts.KilledUnproposed, 5),

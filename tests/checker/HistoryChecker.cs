@@ -21,6 +21,7 @@ internal sealed class HistoryChecker : IDisposable
     private readonly OccurrenceRules _occurrences;
     private readonly FixedDelayRules _delays;
     private readonly MovedOccurrenceRules _moved;
+    private readonly TriggerRules _triggers;
     private readonly CallRules _calls;
     private readonly HandlerRules _handlers;
     private readonly SessionRules _sessions = new();
@@ -39,6 +40,7 @@ internal sealed class HistoryChecker : IDisposable
         _occurrences = new OccurrenceRules(jobs, Counts);
         _delays = new FixedDelayRules(Counts);
         _moved = new MovedOccurrenceRules(Counts);
+        _triggers = new TriggerRules(Counts);
         _calls = new CallRules(jobs, Counts);
         _handlers = new HandlerRules(jobs, Counts, clockError.Ticks);
     }
@@ -184,6 +186,7 @@ internal sealed class HistoryChecker : IDisposable
                     _occurrences.Check(back, entry.ClockMs);
                     break;
                 case RunStarted started:
+                    _triggers.Check(started);
                     _occurrences.Check(started);
                     break;
                 case ScheduleDefined defined:

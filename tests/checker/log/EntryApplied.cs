@@ -61,7 +61,11 @@ internal sealed record RunDueAgain(long Seq, long DueMs) : Fact;
 internal sealed record TimeRewound(long Schedule, (long FromMs, long ToMs)[] Passed) : Fact;
 
 /// <summary>A schedule has started a run.</summary>
-internal sealed record RunStarted(string Job, string Queue, long Seq, long DueMs) : Fact;
+internal sealed record RunStarted(string Job, string Queue, long Seq, long DueMs) : Fact
+{
+    /// <summary>The payload of a triggered run, as text; null for the run of an occurrence.</summary>
+    public string? TriggerPayload { get; init; }
+}
 
 /// <summary>A schedule has a new definition, effective after a given time.</summary>
 /// <param name="PeriodMs">The interval, aligned to the Unix epoch; 0 with a fixed delay or a calendar.</param>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Sched.Engine;
 using Sched.Tests.Model;
 using Sched.Wire.Format;
@@ -30,7 +31,11 @@ internal sealed class ScheduleReader
     /// </summary>
     public IEnumerable<Fact> ReadRuns(ModelState state, long epochUnixMs) => state.Changed
         .Where(run => run.Schedule is not null && _started.Add(run.Seq))
-        .Select(run => new RunStarted(NameOf(run, epochUnixMs), run.FirstQueue.ToString(), run.Seq, run.FirstDueMs));
+        .Select(run => new RunStarted(NameOf(run, epochUnixMs), run.FirstQueue.ToString(), run.Seq, run.FirstDueMs)
+        {
+            TriggerPayload =
+                run.HasClientId ? Encoding.UTF8.GetString(JobBody.Read(run.Spec.Spec.Body).Payload.Span) : null,
+        });
 
     public IEnumerable<Fact> Read(ModelState state)
     {

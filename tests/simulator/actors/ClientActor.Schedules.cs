@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Text;
 using Sched.Sdk;
 using Sched.Tests.Checker.Log;
+using Sched.Tests.Checker.Rules;
 using Sched.Tests.Simulator.Clock;
 
 namespace Sched.Tests.Simulator.Actors;
@@ -107,10 +109,10 @@ internal sealed partial class ClientActor
     // the run finishes before jobs can be added to it.
     private async Task RunScheduleAsync(int number)
     {
+        await RunManualScheduleAsync(number);
         try
         {
-            var run = await _client.Schedules.TriggerAsync(
-                ScheduleOf(number), number.ToString(CultureInfo.InvariantCulture));
+            var run = await TriggerAsync(ScheduleOf(number), $"{(number % 4 < 2 ? "own" : "")}{number}");
             for (var part = 0; part <= number % 3; part++)
             {
                 await SubmitAsync(new JobRequest
@@ -128,6 +130,39 @@ internal sealed partial class ClientActor
         {
         }
     }
+
+    private async Task RunManualScheduleAsync(int number)
+    {
+        Check(await _client.Schedules.PutManyAsync([new ScheduleRequest
+        {
+            Name = TriggerRules.ManualSchedule,
+            Times = new ScheduleTimes { Manual = true },
+            Job = new JobRequest
+            {
+                Type = "simulated",
+                Queue = World.Queues[number % World.Queues.Length],
+                Payload = Encoding.UTF8.GetBytes(TriggerRules.StoredPayload),
+            },
+            Policy = new SchedulePolicy { MaxConcurrency = (number % 4) + 1 },
+        }]));
+        foreach (var kind in (string[])["own", "", "own", "empty"])
+        {
+            try
+            {
+                await TriggerAsync(TriggerRules.ManualSchedule, $"{kind}{number}");
+            }
+            catch (SchedException error) when (
+                error.Reason is ErrorReasons.ScheduleNotFound or ErrorReasons.InvalidState)
+            {
+                // The schedule was deleted, or is at its concurrency limit.
+            }
+        }
+    }
+
+    private Task<SubmittedJob> TriggerAsync(string name, string operation) =>
+        TriggerRules.OverrideOf(operation) is { } payload
+            ? _client.Schedules.TriggerWithPayloadAsync(name, Encoding.UTF8.GetBytes(payload), operation)
+            : _client.Schedules.TriggerAsync(name, operation);
 
     // Throws on any error except a missing schedule, because the schedule may already have been deleted.
     private static void Check(IReadOnlyList<ScheduleResult> results)
