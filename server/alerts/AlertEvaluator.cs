@@ -43,7 +43,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     // A queue does not count as failing if one of its jobs has succeeded within this time.
     private static readonly TimeSpan Lately = TimeSpan.FromSeconds(20);
 
-    private static readonly string[] QueueKinds = [QueueFailing, QueueWithoutWorkers, QueueStuck, ScheduleLate];
+    private static readonly string[] QueueKinds =
+        [QueueFailing, QueueWithoutWorkers, QueueStuck, KeyBlocked, ScheduleLate];
 
     private readonly FailedJobSample _failed = new(node);
     private readonly FloodDetector _floods = new(node);
@@ -200,6 +201,14 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
 
     private async Task LookAtQueueAsync(QueueView queue)
     {
+        if (queue.BlockedKeys > 0)
+        {
+            // This alert suppresses no other alert, because the queue's other keys are unaffected.
+            var key = new AlertKey(NameOf(queue.Namespace), KeyBlocked, queue.Name);
+            _found.Add(new DetectedAlert(key, queue.BlockedKeys));
+        }
+
+        var isHeldByOrder = queue.Ordering != KeyOrdering.None && queue.Throttled == queue.Ready;
         if (PingQueue.ScheduleOf(queue.Name) is { } reported)
         {
             // This queue tracks an external job that reports by ping. It has no workers or retries, so alert on the
@@ -210,7 +219,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
                 AddSchedule(NameOf(queue.Namespace), reported, sinceMs: 0);
             }
         }
-        else if (queue is { Ready: > 0, Sessions: 0 })
+        else if (queue is { Ready: > 0, Sessions: 0 } && !isHeldByOrder)
         {
             // Keep an existing QUEUE_FAILING alert firing, because without workers there is no evidence that the queue
             // has recovered.
@@ -222,7 +231,10 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         }
         else if (IsStuck(queue))
         {
-            Add(queue, QueueStuck, queue.Ready, static () => Task.FromResult(default(AlertCause)));
+            var cause = isHeldByOrder
+                ? new AlertCause($"Ordered queue '{queue.Name}' is held up by jobs that are not finishing.")
+                : default;
+            Add(queue, QueueStuck, queue.Ready, () => Task.FromResult(cause));
         }
         else if (queue.IsFailing && !HasSucceededLately(queue))
         {

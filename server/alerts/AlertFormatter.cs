@@ -78,11 +78,8 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 $"{WaitReasons.NoWorker(what)} {Jobs(alert.Count)} waiting.{alert.Cause}",
                 "Jobs start as soon as a worker connects.",
                 ShellCommand.Of(space, "job list --state ready", ("--queue", what))),
-            QueueStuck => (
-                $"All workers on queue '{what}' are busy with jobs that are not finishing. "
-                    + $"{Jobs(alert.Count)} waiting.",
-                "The waiting jobs are not lost.",
-                ShellCommand.Of(space, "worker list --running", ("--queue", what))),
+            QueueStuck => OfStuck(alert, space, what),
+            KeyBlocked => OfBlocked(alert, space, what),
             QueueFlooded => (
                 $"Queue '{what}' received {Jobs(alert.Count)} within ten minutes, ten times as many as in any "
                 + $"hour of the last week.{alert.Cause}",
@@ -133,6 +130,20 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 ShellCommand.For(what, space, "worker drain")),
             _ => (alert.Cause, "", ""),
         };
+
+    // The alert has a cause only if all waiting jobs are behind other jobs of their keys.
+    private static (string Text, string Unaffected, string Command) OfStuck(Alert alert, string space, string what) => (
+        alert.Cause.Length > 0
+            ? $"{alert.Cause} {Jobs(alert.Count)} waiting for an earlier job with the same key."
+            : $"All workers on queue '{what}' are busy with jobs that are not finishing. {Jobs(alert.Count)} waiting.",
+        "The waiting jobs are not lost.",
+        ShellCommand.Of(space, "worker list --running", ("--queue", what)));
+
+    private static (string Text, string Unaffected, string Command) OfBlocked(Alert alert, string space, string what) =>
+    (
+        $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{what}'.",
+        "Other keys run normally. A blocking job is retained until it is requeued, cancelled or deleted.",
+        ShellCommand.Of(space, "job requeue --failed", ("--queue", what)) + Spread(alert));
 
     private static (string Text, string Unaffected, string Command) OfOthers(Alert alert) =>
         ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "", alert.Key.Name == ScheduleLate

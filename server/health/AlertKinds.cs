@@ -22,7 +22,7 @@ internal static class AlertKinds
 
     /// <summary>
     /// All of a queue's workers are busy, more jobs are waiting, and no job has finished for ten minutes or for five
-    /// times the queue's usual run duration.
+    /// times the queue's usual run duration. In an ordered queue, the jobs may instead be waiting for their keys.
     /// </summary>
     /// <remarks>List the running jobs, and cancel those that hang with <c>schedctl job cancel ID</c>.</remarks>
     public const string QueueStuck = "QUEUE_STUCK";
@@ -40,6 +40,13 @@ internal static class AlertKinds
     /// <summary>A schedule is late because its queue is paused.</summary>
     /// <remarks>Resume the queue. The message includes the note that explains the pause.</remarks>
     public const string QueuePaused = "QUEUE_PAUSED";
+
+    /// <summary>A dead or unknown job blocks the later jobs of its fairness key in an ordered queue.</summary>
+    /// <remarks>
+    /// Fix the cause and requeue the job, which then runs first. To skip it, run <c>schedctl job cancel ID</c>.
+    /// <c>schedctl queue keys NAME</c> shows the keys that have waiting jobs.
+    /// </remarks>
+    public const string KeyBlocked = "KEY_BLOCKED";
 
     /// <summary>
     /// At least five jobs of one type have failed three times each, while other jobs in the queue succeed.
@@ -143,6 +150,7 @@ internal static class AlertKinds
         new(QueueStuck, AlertSeverity.Critical, AlertSubject.Queue),
         new(QueueFlooded, AlertSeverity.Warning, AlertSubject.Queue),
         new(QueuePaused, AlertSeverity.Info, AlertSubject.Queue),
+        new(KeyBlocked, AlertSeverity.Warning, AlertSubject.Queue) { HasFailedJobs = true },
         new(JobsFailing, AlertSeverity.Warning, AlertSubject.JobType) { HasFailedJobs = true },
         new(NoHandler, AlertSeverity.Warning, AlertSubject.JobType),
         new(PoisonJob, AlertSeverity.Warning, AlertSubject.JobType),

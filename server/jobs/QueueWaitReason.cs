@@ -36,12 +36,15 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
             return OfWorkers(counts, contentType: "", limits.Length == 0 ? "" : $"Each key has {limits}. ") ?? "";
         }
 
+        var held = queue.BlockedKeys == 0 ? OfKeys(keys, limit)
+            : $"{OfKeys(keys, limit)} Dead or unknown jobs block {Count(queue.BlockedKeys, "key")} until they are "
+                + "requeued or cancelled.";
         return keys.Jobs < queue.Ready && OfWorkers(counts, contentType: "", "") is { } workers
-            ? $"{OfKeys(keys, limit)} The other jobs are waiting for a worker. {workers}"
-            : $"{OfKeys(keys, limit)} More workers would not start them sooner. {HowToChange(keys)}";
+            ? $"{held} The other jobs are waiting for a worker. {workers}"
+            : $"{held} More workers would not start them sooner. {HowToChange(keys)}".TrimEnd();
     }
 
-    /// <summary>Explains that a key is at its concurrency or rate limit. Returns null if neither applies.</summary>
+    /// <summary>Explains that a key is at a limit or waits for an earlier job. Returns null otherwise.</summary>
     public string? OfKey(string key, in BlockedRun hold, RunLimit limit) => hold.Kind switch
     {
         BlockReason.MaxConcurrencyPerKey =>
@@ -51,6 +54,12 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
         BlockReason.KeyRate =>
             $"Key '{key}' is at its rate limit of {RateOf(limit.Rate)}. The next job with this key may start "
             + $"{times.Until(hold.UntilMs)}. To change the limit, use 'schedctl queue put' with --key-rate.",
+        BlockReason.KeyOrder =>
+            $"Key '{key}' runs one job at a time, in order. The next job starts when the current job has finished, "
+            + "including its retries.",
+        BlockReason.KeyBlocked =>
+            $"Key '{key}' is blocked by a dead or unknown job. Requeue or cancel that job. To find it: "
+            + ShellCommand.Of(space, "job list --failed", ("--queue", name), ("--key", key)),
         _ => null,
     };
 
@@ -100,8 +109,9 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
         var which = keys.Names.Count == 0 ? ""
             : $": {string.Join(", ", keys.Names.Select(static key => $"'{key}'"))}"
                 + (others > 0 ? $" and {(keys.IsSample ? "at least " : "")}{Count(others, "other key")}" : "");
-        return $"{Count(keys.Jobs, "job")} {(keys.Jobs == 1 ? "is" : "are")} held back by "
-            + $"{LimitsOf(limit, keys.HasConcurrencyLimit, keys.HasRateLimit)} for each key{which}.";
+        var limits = LimitsOf(limit, keys.HasConcurrencyLimit, keys.HasRateLimit);
+        var cause = !keys.IsOrdered ? limits : limits.Length == 0 ? "strict order" : $"strict order and {limits}";
+        return $"{Count(keys.Jobs, "job")} {(keys.Jobs == 1 ? "is" : "are")} held back by {cause} for each key{which}.";
     }
 
     private static string LimitsOf(RunLimit limit, bool hasConcurrency, bool hasRate) => string.Join(" and ", new[]
@@ -113,8 +123,9 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
     private static string RateOf(Engine.Rate rate) =>
         $"{Count(rate.Count, "job")} in {DurationFormat.Of(TimeSpan.FromMilliseconds(rate.PeriodMs))}";
 
-    private static string HowToChange(ThrottledKeys keys) => "To change the limit, use 'schedctl queue put' with "
-        + (!keys.HasRateLimit ? "--key-max-concurrency."
+    private static string HowToChange(ThrottledKeys keys) => !keys.HasConcurrencyLimit && !keys.HasRateLimit
+        ? ""
+        : "To change the limit, use 'schedctl queue put' with " + (!keys.HasRateLimit ? "--key-max-concurrency."
             : keys.HasConcurrencyLimit ? "--key-max-concurrency or --key-rate."
             : "--key-rate.");
 

@@ -2,7 +2,7 @@ using Sched.Engine;
 
 namespace Sched.Server.Jobs;
 
-/// <summary>Sums up the fairness keys of one queue that have ready jobs and are at a per-key limit.</summary>
+/// <summary>Sums up the fairness keys of one queue whose ready jobs wait for a per-key limit or their turn.</summary>
 internal sealed class ThrottledKeys
 {
     private const int NamesMax = 3;
@@ -20,6 +20,9 @@ internal sealed class ThrottledKeys
 
     /// <summary>Whether any of the keys is at the rate limit.</summary>
     public bool HasRateLimit { get; private set; }
+
+    /// <summary>Whether the queue has strict order per key.</summary>
+    public bool IsOrdered { get; private set; }
 
     /// <summary>True if not all keys were examined, so that <see cref="Count"/> is a lower bound.</summary>
     public bool IsSample { get; set; }
@@ -57,7 +60,8 @@ internal sealed class ThrottledKeys
     {
         var limit = queue.Limits.PerKey;
         Jobs = Math.Min(queue.Ready, Math.Max(Jobs, queue.Throttled));
-        if (Count == 0)
+        IsOrdered = queue.Ordering != KeyOrdering.None;
+        if (Count == 0 && !IsOrdered)
         {
             (HasConcurrencyLimit, HasRateLimit) = (limit.MaxConcurrency > 0, limit.Rate.IsSet);
         }

@@ -75,9 +75,11 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
 
             if (queue.Length == 0)
             {
+                var blocking = engine.Queues.InNamespace(number).Sum(each => (long)engine.Queues.Get(each).BlockedKeys);
                 return (ResultCode.Done, (number, 0U, new Deletion
                 {
-                    Jobs = view.LiveJobs + view.FollowUps,
+                    Jobs = view.LiveJobs + view.FollowUps + blocking,
+                    BlockingJobs = blocking,
                     Schedules = view.Schedules,
                     Batches = engine.Batches.CountLive(number),
                     Workers = view.Sessions,
@@ -92,7 +94,8 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
             var counts = engine.Queues.Get(known);
             return (ResultCode.Done, (number, known, new Deletion
             {
-                Jobs = counts.Scheduled + counts.Ready + counts.Leased + counts.FollowUps,
+                Jobs = counts.Scheduled + counts.Ready + counts.Leased + counts.FollowUps + counts.BlockedKeys,
+                BlockingJobs = counts.BlockedKeys,
                 Schedules = counts.Schedules,
                 Workers = counts.Sessions,
             }));
@@ -160,6 +163,11 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         {
             var filter = new JobFilter { Queue = queue };
             filter.States.Add([JobState.Scheduled, JobState.Ready, JobState.Leased]);
+            if (left.BlockingJobs > 0)
+            {
+                filter.States.Add([JobState.Dead, JobState.Unknown]);
+            }
+
             var states = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
             var start = new StartBulkOperation(
                 space, $"delete-{number}-{of}-{node.Host.AppliedIndex}",

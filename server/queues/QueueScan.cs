@@ -66,7 +66,8 @@ internal sealed class QueueScan(Replica node)
                 message.Running = Math.Clamp(queue.Leased - notRunning, 0, counts.Running);
                 message.UnsupportedTypes.Add(unknown[queue.Number]);
                 var keys = new ThrottledKeys();
-                if (queue.Ready > 0 && queue.Limits.PerKey is { MaxConcurrency: > 0 } or { Rate.IsSet: true })
+                if (queue.Ready > 0 && (queue.Ordering != KeyOrdering.None
+                    || queue.Limits.PerKey is { MaxConcurrency: > 0 } or { Rate.IsSet: true }))
                 {
                     throttled ??= await _keys.ReadThrottledAsync(number);
                     keys = throttled.GetValueOrDefault(queue.Number, keys);

@@ -357,7 +357,9 @@ internal static class ApiErrors
         var names = $" ({string.Join(", ", left.ScheduleNames)}{more})";
         (long Count, string One, string Many)[] all =
         [
-            (left.Jobs, "unfinished job", "unfinished jobs"), (left.Schedules, $"schedule{names}", $"schedules{names}"),
+            (left.Jobs - left.BlockingJobs, "unfinished job", "unfinished jobs"),
+            (left.BlockingJobs, "failed job that blocks a key", "failed jobs that block keys"),
+            (left.Schedules, $"schedule{names}", $"schedules{names}"),
             (left.Workers, "worker", "workers"), (left.Batches, "unfinished batch", "unfinished batches"),
         ];
         var found = all.Where(static each => each.Count > 0)

@@ -111,7 +111,8 @@ public sealed class QueueQueries
         (job.Spec.Policy ?? RunPolicy.Unset).Within(_queues[queue].Rules);
 
     /// <summary>
-    /// Lists queues whose last attempt failed or whose jobs are waiting for a worker. Omits paused and deleted queues.
+    /// Lists queues whose last attempt failed or whose jobs are waiting for a worker, and ordered queues that have
+    /// blocked keys or waiting jobs. Omits paused and deleted queues.
     /// </summary>
     /// <param name="from">The queue to start after; 0 for the first page.</param>
     /// <param name="placesMax">How many queues to scan.</param>
@@ -124,7 +125,8 @@ public sealed class QueueQueries
         {
             var queue = _queues[number];
             if (queue is { LeavesMs: 0, IsPaused: false }
-                && (queue.Grantable > 0 || queue.Look.ConsecutiveFailures > 0))
+                && (queue.Grantable > 0 || queue.Look.ConsecutiveFailures > 0 || queue.Look.BlockedKeys > 0
+                    || (queue.Ordering != KeyOrdering.None && queue.Look.Ready > 0)))
             {
                 into.Add(queue.Show());
             }

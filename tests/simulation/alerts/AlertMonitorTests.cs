@@ -132,6 +132,35 @@ public sealed class AlertMonitorTests : IDisposable
     }
 
     [Fact]
+    public void A_blocked_key_fires_an_alert_until_its_job_is_cancelled()
+    {
+        _outage = "Account closed";
+        Start("accounts", TimeSpan.FromSeconds(2), AckType.Fail);
+        SubmitOrdered("accounts");
+
+        _cluster.Leader.Rest(15 * Minute);
+        Assert.Equal(["KEY_BLOCKED accounts"], _cluster.Open);
+
+        _outage = null;
+        _cluster.Leader.Run(() => _cluster.Leader.Runtime.ProposeAsync(
+            "test", new CancelJobs("default", [new JobRef("first"u8.ToArray())], Force: false)));
+        _cluster.Leader.Rest(15 * Minute);
+        Assert.Empty(_cluster.Open);
+    }
+
+    [Fact]
+    public void A_hung_head_fires_a_stuck_queue_alert_with_a_cause()
+    {
+        Start("accounts", Forever);
+        SubmitOrdered("accounts");
+
+        _cluster.Leader.Rest(15 * Minute);
+
+        Assert.Equal(["QUEUE_STUCK accounts"], _cluster.Open);
+        Assert.NotEmpty(_cluster.Opened[0].Cause);
+    }
+
+    [Fact]
     public void A_job_that_keeps_snoozing_fires_an_alert_after_a_day()
     {
         _outage = "thresholds on metrics have been crossed";
@@ -255,6 +284,20 @@ public sealed class AlertMonitorTests : IDisposable
         _cluster.Leader.Run(() => _cluster.Leader.SubmitAsync("default", "mail", jobs: 1));
         _cluster.Leader.Rest(2 * Minute);
         Assert.Equal(["ALERT_CHECK_FAILED n1", "QUEUE_WITHOUT_WORKERS mail"], _cluster.Open.Order());
+    }
+
+    private void SubmitOrdered(string queue)
+    {
+        var job = new NewJob { DueIsDelay = true, Spec = new JobSpec { Key = "acme"u8.ToArray() } };
+        Command[] commands =
+        [
+            new PutQueue("default", queue, RunPolicy.Unset) { Ordering = KeyOrdering.Block },
+            new SubmitJobs("default", [queue], [job with { Id = "first"u8.ToArray() }, job]),
+        ];
+        foreach (var command in commands)
+        {
+            _cluster.Leader.Run(() => _cluster.Leader.Runtime.ProposeAsync("test", command));
+        }
     }
 
     private void SubmitMany(int jobs, TimeSpan delay)

@@ -76,6 +76,13 @@ internal sealed class DiskReplica : IAsyncDisposable
         });
     }
 
+    /// <summary>Compacts the store and waits for the compaction to finish.</summary>
+    public Task CompactAsync()
+    {
+        StartCompaction();
+        return _compaction;
+    }
+
     /// <summary>Reopens the last checkpoint, and applies the later entries again.</summary>
     public async Task RestartAsync()
     {
