@@ -75,6 +75,7 @@ internal static class JobOutput
         }),
         ("repeated", job.MayHaveRunTwice ? "A worker was lost during an attempt, so the job may have run twice." : ""),
         ("why", job.WaitReason),
+        ("behind", job.Behind),
         ("runbook", job.Request?.Runbook ?? ""),
         ("priority", Number(job.Priority)),
         ("delivery", job.Delivery == Delivery.AtLeastOnce ? "" : JsonFields.Word(job.Delivery)),

@@ -84,6 +84,8 @@ internal static class QueueKeysCommand
         BacklogLimit.QueueRate => "queue rate",
         BacklogLimit.KeyConcurrency => "key concurrency",
         BacklogLimit.KeyRate => "key rate",
+        BacklogLimit.KeyOrder => "key order",
+        BacklogLimit.KeyBlocked => "blocked key",
         _ => "",
     };
 }

@@ -67,6 +67,8 @@ internal static class QueueOutput
             ("workers", Number(queue.Workers)),
             ("retry window", TimeText.Show(queue.RetryWindow ?? default)),
             ("run timeout", DurationFormat.Of(queue.RunTimeout)),
+            ("ordering", queue.Ordering == QueueOrdering.None ? "" : JsonFields.Word(queue.Ordering)),
+            ("blocked keys", queue.BlockedKeys == 0 ? "" : Number(queue.BlockedKeys)),
             ("limits", string.Join(", ", RulesOf(queue.Limits))),
             ("declared in code", string.Join(", ", RulesOf(queue.DeclaredLimits))));
     }
@@ -86,7 +88,11 @@ internal static class QueueOutput
             (queue.Retrying > 0, $"{queue.Retrying} retrying"),
             (queue.Unknown > 0, $"{queue.Unknown} unknown"),
             (queue.Expired > 0, $"{queue.Expired} expired"),
-            (queue.Throttled > 0, $"{queue.Throttled} throttled by key limits"),
+            (queue.BlockedKeys > 0, Count(queue.BlockedKeys, "blocked key")),
+            (queue.Throttled > 0, queue.Ordering == QueueOrdering.None
+                ? $"{queue.Throttled} throttled by key limits"
+                : $"{queue.Throttled} waiting for their keys"),
+            (queue.Ordering != QueueOrdering.None, "ordered"),
         ]);
 
     private static IEnumerable<string> RulesOf(QueueLimits? limits) => Those(

@@ -53,6 +53,17 @@ internal sealed class QueuePutCommand
         TimeSpan.FromSeconds(1),
         TimeSpan.FromDays(7));
 
+    private readonly Option<QueueOrdering?> _ordering = CheckedOption.Choice<QueueOrdering?>(
+        "--ordering",
+        "block|continue|none",
+        "Run the jobs of each fairness key one at a time, in order. After a dead job, block the key or continue. The "
+        + "queue must be empty to turn this on or off. Default: none.",
+        ("block", QueueOrdering.Block),
+        ("continue", QueueOrdering.Continue),
+        ("none", QueueOrdering.None));
+
+    private readonly Option<bool> _ordered = new("--ordered") { Description = "Same as --ordering block." };
+
     private readonly Option<bool> _reset = new("--reset")
     {
         Description = "Reset omitted settings to their defaults, and remove the limits that an application declared.",
@@ -84,8 +95,7 @@ internal sealed class QueuePutCommand
     private IEnumerable<Option> All() =>
     [
         .. _retry.All, _runTimeout, _inFlight, _rate, _burst, _maxConcurrencyPerKey, _keyRate, _keyBurst, _keep,
-        _failedRetention, _aging,
-        _reset,
+        _failedRetention, _aging, _ordering, _ordered, _reset,
     ];
 
     private static async Task<QueuePolicy?> FindAsync(CommandContext context, string name, CancellationToken stop)
@@ -112,9 +122,15 @@ internal sealed class QueuePutCommand
             SucceededRetention = parsed.GetValue(_keep) ?? present.SucceededRetention,
             FailedRetention = parsed.GetValue(_failedRetention) ?? present.FailedRetention,
             Aging = parsed.GetValue(_aging) ?? present.Aging,
+            Ordering = ReadOrdering(parsed) ?? present.Ordering,
             ResetDeclaredLimits = parsed.GetValue(_reset),
         };
     }
+
+    private QueueOrdering? ReadOrdering(ParseResult parsed) =>
+        !parsed.GetValue(_ordered) ? parsed.GetValue(_ordering)
+        : parsed.GetValue(_ordering) is null ? QueueOrdering.Block
+        : throw new UsageException("--ordered cannot be combined with --ordering. Remove one of them.");
 
     private static RateLimit? ReadRate(ParseResult parsed, Option<RateLimit?> rate, Option<int?> burst)
     {

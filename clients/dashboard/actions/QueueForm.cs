@@ -43,6 +43,7 @@ public sealed class QueueForm
             SucceededRetention = fields.Span("keep", _present.SucceededRetention, Hour, Year),
             FailedRetention = fields.Span("keepfailed", _present.FailedRetention, Hour, Year),
             Aging = fields.Span("aging", _present.Aging, Second, Week),
+            Ordering = fields.Choice("ordering", _present.Ordering),
         };
     }
 

@@ -20,6 +20,11 @@ public static class QueueProperties
             yield return ("Max concurrency per key", perKey);
         }
 
+        if (queue.Ordering != QueueOrdering.None)
+        {
+            yield return ("Order per key", TextOf(queue.Ordering));
+        }
+
         if (queue.DeclaredLimits is { } declared)
         {
             string?[] names =
@@ -55,6 +60,13 @@ public static class QueueProperties
         return string.Join(
             ", ", parts.Where(static part => part.Limit is not null).Select(static part => part.Limit + part.Unit));
     }
+
+    public static string TextOf(QueueOrdering ordering) => ordering switch
+    {
+        QueueOrdering.None => "none",
+        QueueOrdering.Block => "strict; a dead job blocks its key",
+        _ => "strict; continue after a dead job",
+    };
 
     /// <summary>Describes a queue-wide limit that is not set, given the same limit per key.</summary>
     public static string Unset(object? perKey) => perKey is null ? "no limit" : "only per key";

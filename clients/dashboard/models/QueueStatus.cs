@@ -31,6 +31,7 @@ public sealed record QueueStatus(string Shape, string Color, string Text)
                 static part => $"{NumberText.Count(part.Count, $"{part.State} job")}.")))
             : new QueueStatus("", "", "");
         return queue.Ready == 0 ? quiet
+            : queue.BlockedKeys > 0 ? new QueueStatus("dead", "bad", UserText.WithoutCommand(queue.WaitReason))
             : queue.Workers == 0 ? new QueueStatus("late", "late", WaitReasons.NoWorker(queue.Name))
             : queue.Limits?.MaxConcurrency is { } limit && queue.Leased >= limit
                 ? new QueueStatus("", "", $"At its concurrency limit of {NumberText.Count(limit, "job")}.")

@@ -28,6 +28,8 @@ export interface JobInfo {
   error: string | undefined;
   /** Why an unfinished job is waiting. */
   waitReason: string | undefined;
+  /** For a ready job in an ordered queue, the ID of the job that is first in line for its key. */
+  behind: string | undefined;
   /** The ID of the follow-up job, once it has been submitted. */
   followedBy: string | undefined;
 }
@@ -129,6 +131,7 @@ export class JobHandle<Result = unknown> {
       progress: job.progress && { percent: job.progress.percent ?? 0, note: job.progress.note ?? "" },
       error: job.error,
       waitReason: job.wait_reason,
+      behind: job.behind,
       followedBy: job.followed_by,
     };
   }

@@ -46,6 +46,7 @@ export interface WireJob extends WireResult {
   progress?: { percent?: number; note?: string };
   error?: string;
   wait_reason?: string;
+  behind?: string;
   followed_by?: string;
 }
 

@@ -18,8 +18,8 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     public long Ready => Proto.Ready;
 
     /// <summary>
-    /// The number of ready jobs whose fairness key has reached its concurrency or rate limit. They are included in
-    /// <see cref="Ready"/>.
+    /// The number of ready jobs whose fairness key has reached its concurrency or rate limit, or has an earlier job in
+    /// an ordered queue. They are included in <see cref="Ready"/>.
     /// </summary>
     public long Throttled => Proto.Throttled;
 
@@ -87,6 +87,12 @@ public sealed class QueueInfo(V1.Queue message, long revision)
     /// <summary>How long a job waits before it is promoted by one priority level; null for no aging.</summary>
     public TimeSpan? Aging => Proto.Aging?.ToTimeSpan();
 
+    /// <summary>Whether the jobs of each fairness key run in strict order.</summary>
+    public QueueOrdering Ordering => (QueueOrdering)Math.Max(0, (int)Proto.Ordering - 1);
+
+    /// <summary>The number of keys that a dead or unknown job blocks; see <see cref="QueueOrdering.Block"/>.</summary>
+    public int BlockedKeys => Proto.BlockedKeys;
+
     /// <summary>
     /// The queue's policy, which you can modify and pass to PutQueueAsync. It omits <see cref="DeclaredLimits"/>, so
     /// that they stay the application's.
@@ -99,6 +105,7 @@ public sealed class QueueInfo(V1.Queue message, long revision)
         SucceededRetention = SucceededRetention,
         FailedRetention = FailedRetention,
         Aging = Aging,
+        Ordering = Ordering,
     };
 
     /// <summary>True if the queue is paused: it accepts jobs but does not dispatch them.</summary>

@@ -40,4 +40,10 @@ public sealed record QueuePolicy
     /// next higher priority, which prevents starvation. If null, higher priorities always go first.
     /// </summary>
     public TimeSpan? Aging { get; init; }
+
+    /// <summary>
+    /// Strict order per fairness key. It cannot be turned on or off while the queue has unfinished jobs, or changed
+    /// while a key is blocked. Default: <see cref="QueueOrdering.None"/>.
+    /// </summary>
+    public QueueOrdering Ordering { get; init; }
 }

@@ -163,6 +163,12 @@ public sealed class JobInfo(V1.Job message)
     public string WaitReason => Proto.WaitReason;
 
     /// <summary>
+    /// For a ready job in an ordered queue, the ID of the job that is first in line for its key. Empty if no job is
+    /// ahead of it. Not set in list results.
+    /// </summary>
+    public string Behind => Proto.Behind;
+
+    /// <summary>
     /// The name of the API token that submitted the job. Empty for schedule runs, if no token was used, or if the token
     /// has been revoked. Not set in list results.
     /// </summary>

@@ -20,6 +20,7 @@ internal static partial class Messages
             Failed = ToDuration(rules.FailedRetention),
         },
         Aging = ToDuration(rules.Aging),
+        Ordering = rules.Ordering == QueueOrdering.None ? V1.Ordering.Unspecified : (V1.Ordering)(rules.Ordering + 1),
         ResetDeclaredLimits = rules.ResetDeclaredLimits,
     };
 

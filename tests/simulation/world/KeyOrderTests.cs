@@ -1,0 +1,153 @@
+using Sched.Sdk;
+using Sched.Tests.Simulator;
+using Xunit;
+
+namespace Sched.Tests.Simulation.World;
+
+/// <summary>Tests strict order per key with the SDK's worker, on a simulated cluster.</summary>
+public sealed class KeyOrderTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public void Keys_run_in_order_and_in_parallel_despite_prefetch_retries_and_slow_handlers() =>
+        Simulator.World.Play(async script =>
+        {
+            const int Keys = 6;
+            const int Jobs = 120;
+            await PutAsync(script.Client, QueueOrdering.Block);
+            await script.Client.SubmitManyAsync([.. Enumerable.Range(0, Jobs).Select(
+                static i => new JobRequest { Id = $"{i:D3}", Type = "t", Key = $"{i % Keys}", Priority = i % 7 })]);
+            var (steps, running, runningMax) = (new List<int>(), 0, 0);
+            var options = script.WorkerOptions with { Slots = 2, Prefetch = 50 };
+            _ = new JobWorker(options, HandleAsync).RunAsync(CancellationToken.None);
+            _ = new JobWorker(options with { Name = "other" }, HandleAsync).RunAsync(CancellationToken.None);
+            await WaitAsync(script, 30 * Second);
+
+            // Each attempt adds its job's number twice, so an overlap or an overtaking job breaks the sort order.
+            Assert.All(steps.GroupBy(static job => job % Keys), static key => Assert.Equal(key.Order(), key));
+            Assert.Equal((Jobs, 4), ((int)(await QueueAsync(script)).Succeeded, runningMax));
+
+            async ValueTask<JobResult> HandleAsync(JobContext job, CancellationToken stop)
+            {
+                var number = int.Parse(job.Id, System.Globalization.CultureInfo.InvariantCulture);
+                steps.Add(number);
+                runningMax = Math.Max(runningMax, ++running);
+                await WaitAsync(script, number % 11 == 10 ? Second : Second / 1_000);
+                running--;
+                steps.Add(number);
+                return number % 5 == 0 && job.Attempt == 1 ? JobResult.Retry(Second / 2, "busy") : JobResult.Success();
+            }
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_dead_job_blocks_its_key_until_it_is_requeued_or_cancelled(bool isRequeued) =>
+        Simulator.World.Play(async script =>
+        {
+            var started = await RunAsync(script, QueueOrdering.Block);
+
+            var (queue, key) = (await QueueAsync(script), await KeyAsync(script));
+            Assert.Equal((QueueOrdering.Block, 1, 2L), (queue.Policy.Ordering, queue.BlockedKeys, queue.Throttled));
+            Assert.Contains("'acme'", queue.WaitReason, StringComparison.Ordinal);
+            Assert.Equal((V1.BacklogLimit.KeyBlocked, 2L, "b"), (key.HeldBy, key.Ready, key.OldestJob));
+            Assert.Equal("a", (await script.Client.GetAsync("c")).Behind);
+            var error = await Assert.ThrowsAsync<SchedException>(() => PutAsync(script.Client, QueueOrdering.None));
+            Assert.Equal(ErrorReasons.InvalidState, error.Reason);
+
+            await (isRequeued ? (Task)script.Client.RequeueManyAsync(["a"]) : script.Client.CancelManyAsync(["a"]));
+            await WaitAsync(script, Second);
+
+            Assert.Equal(isRequeued ? "aabc" : "abc", string.Concat(started));
+            Assert.Equal(0, (await QueueAsync(script)).BlockedKeys);
+        });
+
+    [Fact]
+    public void With_continue_a_dead_job_does_not_block_its_key() => Simulator.World.Play(async script =>
+        Assert.Equal("abc", string.Concat(await RunAsync(script, QueueOrdering.Continue))));
+
+    [Fact]
+    public void Jobs_behind_a_running_job_wait_for_their_key_and_not_for_a_worker() =>
+        Simulator.World.Play(async script =>
+        {
+            await PutAsync(script.Client, QueueOrdering.Continue);
+            await SubmitAsync(script.Client);
+            _ = new JobWorker(script.WorkerOptions with { Slots = 1 }, async (_, _) =>
+            {
+                await WaitAsync(script, TimeSpan.FromHours(1));
+                return JobResult.Success();
+            }).RunAsync(CancellationToken.None);
+            await WaitAsync(script, 3 * Second);
+
+            var (queue, key) = (await QueueAsync(script), await KeyAsync(script));
+
+            Assert.Equal((V1.BacklogLimit.KeyOrder, 2L), (key.HeldBy, queue.Throttled));
+            Assert.All(
+                [queue.WaitReason, key.WaitReason],
+                static reason => Assert.Contains("'acme'", reason, StringComparison.Ordinal));
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_a_forced_delete_cancels_a_blocking_job(bool isNamespace) => Simulator.World.Play(async script =>
+    {
+        var queues = new V1.QueueService.QueueServiceClient(script.Client.Invoker);
+        await queues.PutNamespaceAsync(new() { Name = "shop" });
+        var shop = script.Client.InNamespace("shop");
+        await PutAsync(shop, QueueOrdering.Block);
+        await shop.SubmitAsync(new JobRequest { Id = "a", Type = "t", Key = "acme" });
+        using var stop = new CancellationTokenSource(3 * Second, script.Time);
+        await new JobWorker(
+            script.WorkerOptions with { Namespace = "shop" },
+            static (_, _) => ValueTask.FromResult(JobResult.Fail("closed"))).RunAsync(stop.Token);
+        await WaitAsync(script, Second);
+
+        var error = await Assert.ThrowsAsync<SchedException>(() => DeleteAsync(force: false, isDryRun: false));
+        var found = await DeleteAsync(force: true, isDryRun: true);
+
+        Assert.Equal((ErrorReasons.NotEmpty, 1L, 1L), (error.Reason, found.Jobs, found.BlockingJobs));
+        Assert.True((await DeleteAsync(force: true, isDryRun: false)).IsDone);
+
+        Task<V1.Deletion> DeleteAsync(bool force, bool isDryRun) => (isNamespace
+            ? queues.DeleteNamespaceAsync(new() { Name = "shop", Force = force, ValidateOnly = isDryRun })
+            : queues.DeleteQueueAsync(
+                new() { Namespace = "shop", Name = "default", Force = force, ValidateOnly = isDryRun })).ResponseAsync;
+    });
+
+    // Runs three jobs of one key on a worker that fails its first attempt. Returns the jobs that it starts.
+    private static async Task<List<string>> RunAsync(ScriptContext script, QueueOrdering ordering)
+    {
+        await PutAsync(script.Client, ordering);
+        await SubmitAsync(script.Client);
+        var started = new List<string>();
+        _ = new JobWorker(script.WorkerOptions, (job, _) =>
+        {
+            started.Add(job.Id);
+            return ValueTask.FromResult(started.Count == 1 ? JobResult.Fail("closed") : JobResult.Success());
+        }).RunAsync(CancellationToken.None);
+        await WaitAsync(script, 3 * Second);
+        return started;
+    }
+
+    private static Task<long> PutAsync(SchedClient client, QueueOrdering ordering) =>
+        client.Admin.PutQueueAsync("default", new QueuePolicy { Ordering = ordering });
+
+    private static async Task SubmitAsync(SchedClient client) => Assert.All(
+        await client.SubmitManyAsync(
+            [.. "abc".Select(static id => new JobRequest { Id = $"{id}", Type = "t", Key = "acme" })]),
+        static result => Assert.Null(result.Error));
+
+    private static async Task<QueueInfo> QueueAsync(ScriptContext script) =>
+        Assert.Single(await script.Client.Admin.FindQueuesAsync("default"));
+
+    private static async Task<V1.KeyBacklog> KeyAsync(ScriptContext script) => Assert.Single(
+        (await new V1.QueueService.QueueServiceClient(script.Client.Invoker).GetKeyBacklogAsync(new())).Keys);
+
+    private static Task WaitAsync(ScriptContext script, TimeSpan delay)
+    {
+        var time = script.Time;
+        return Task.Delay(delay, time, CancellationToken.None);
+    }
+}

@@ -1,0 +1,29 @@
+using Sched.V1;
+using Xunit;
+
+namespace Sched.Tests.Cli;
+
+/// <summary>Tests the ordering options of <c>queue put</c>.</summary>
+public sealed class OrderingTests
+{
+    [Theory]
+    [InlineData("--aging 1m", Ordering.Continue)]
+    [InlineData("--ordered", Ordering.Block)]
+    [InlineData("--ordering block", Ordering.Block)]
+    [InlineData("--ordering none", Ordering.Unspecified)]
+    [InlineData("--ordered --ordering none", null)]
+    public async Task Queue_put_keeps_the_ordering_unless_one_option_changes_it(string options, Ordering? expected)
+    {
+        var (terminal, sent) = (new Terminal(), (Ordering?)null);
+        var queue = new Queue { Name = "accounts", Ordering = Ordering.Continue };
+        terminal.Cluster.Serve = call =>
+        {
+            sent = call.Method == "PutQueue" ? call.Request<PutQueueRequest>().Ordering : sent;
+            return call.Method == "PutQueue" ? new PutQueueResponse() : new ListQueuesResponse { Queues = { queue } };
+        };
+
+        var exitCode = await terminal.RunAsync($"queue put accounts {options}");
+
+        Assert.Equal((expected, expected is not null), (sent, exitCode == 0));
+    }
+}
