@@ -12,7 +12,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 
 .DEFAULT_GOAL := help
 .PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
-  test-kubernetes test-gray check sim mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
+  test-kubernetes test-gray test-order check sim mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
   bench-dashboard bench-clients test-python test-node node-client packages docs docs-reference format public-api sdk restore
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
@@ -120,6 +120,10 @@ test-chaos: build ## Inject crashes and disk faults, as root: MODE=long|short
 
 test-gray: build ## Inject gray failures: MODE=long|short
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style gray --mode $(MODE)
+
+KEYS ?= 10000
+test-order: build ## Check strict order per key under kills: JOBS=100000 KEYS=10000
+	@$(OUTPUT)/JepsenStyle/release/jepsen-style order --jobs $(JOBS) --keys $(KEYS)
 
 ROUNDS ?= 3
 test-upgrade: build ## Test a rolling upgrade and a rollback: ROUNDS=3

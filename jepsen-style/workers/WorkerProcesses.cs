@@ -17,6 +17,9 @@ internal sealed record WorkerPlan
 
     public required TimeSpan HandlerTime { get; init; }
 
+    /// <summary>One in this many attempts fails and is retried; 0 for none.</summary>
+    public int FailEvery { get; init; }
+
     /// <summary>The session TTL, in whole seconds.</summary>
     public TimeSpan Ttl { get; init; } = TimeSpan.FromSeconds(3);
 }
@@ -56,6 +59,7 @@ internal sealed class WorkerProcesses(WorkerPlan plan, string endpoints, string 
             [
                 .. WorkerProgram.CommandLine(endpoints, name, plan.Queue, history, plan.Slots, plan.HandlerTime),
                 "--ttl-secs", $"{(int)plan.Ttl.TotalSeconds}", "--namespace", plan.Namespace,
+                "--fail-every", $"{plan.FailEvery}",
             ]);
     }
 

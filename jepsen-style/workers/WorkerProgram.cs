@@ -31,12 +31,13 @@ internal static class WorkerProgram
     {
         var arguments = Arguments.Parse(
             words.Span, "--endpoints", "--name", "--queue", "--history", "--slots", "--handler-ms", "--ttl-secs",
-            "--namespace", "--report");
+            "--namespace", "--report", "--fail-every");
+        var failEvery = arguments.Number("--fail-every", 0, 0, int.MaxValue);
         var handlerTime = TimeSpan.FromMilliseconds(arguments.Number("--handler-ms", 5, 0, HandlerMsMax));
         using var history = new HistoryWriter(arguments.RequiredText("--history"));
         JobHandler handler = arguments.Text("--report") is { } report
             ? new NonCancellingHandler(arguments.RequiredText("--name"), report, handlerTime, history).HandleAsync
-            : (job, stop) => HandleAsync(job, history, handlerTime, stop);
+            : (job, stop) => HandleAsync(job, history, handlerTime, failEvery, stop);
         var worker = new JobWorker(OptionsFrom(arguments, history), handler);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var running = worker.RunAsync(stop.Token);
@@ -65,9 +66,15 @@ internal static class WorkerProgram
     }
 
     private static async ValueTask<JobResult> HandleAsync(
-        JobContext job, HistoryWriter history, TimeSpan handlerTime, CancellationToken stop)
+        JobContext job, HistoryWriter history, TimeSpan handlerTime, int failEvery, CancellationToken stop)
     {
         await Task.Delay(handlerTime, stop);
+        if (failEvery > 0 && job.FencingToken % failEvery == 0)
+        {
+            history.Append(new RunEnded(job.Id, job.FencingToken, HandlerOutcome.Failure));
+            return JobResult.Retry("This attempt fails on purpose.");
+        }
+
         history.Append(new RunEnded(job.Id, job.FencingToken, HandlerOutcome.Success));
         return JobResult.Success();
     }
