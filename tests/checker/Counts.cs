@@ -79,6 +79,9 @@ internal sealed class Counts
     /// <summary>The number of at-most-once jobs that started.</summary>
     public int SingleStarts { get; set; }
 
+    /// <summary>The number of first leases of jobs that have a key in an ordered queue.</summary>
+    public int OrderedLeases { get; set; }
+
     /// <summary>The number of schedule occurrences that reached an outcome.</summary>
     public int Occurrences { get; set; }
 
@@ -155,6 +158,7 @@ internal sealed class Counts
         ("unique_conflicts", static counts => counts.UniqueConflicts, 20),
         ("superseded", static counts => counts.Superseded, 100),
         ("single_starts", static counts => counts.SingleStarts, 100),
+        ("ordered_leases", static counts => counts.OrderedLeases, 20),
         ("occurrences", static counts => counts.Occurrences, 500),
         ("delayed_runs", static counts => counts.DelayedRuns, 20),
         ("merged_occurrences", static counts => counts.MergedOccurrences, 20),

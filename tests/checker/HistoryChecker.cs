@@ -20,6 +20,7 @@ internal sealed class HistoryChecker : IDisposable
     private readonly MoveRules _moves;
     private readonly OccurrenceRules _occurrences;
     private readonly FixedDelayRules _delays;
+    private readonly OrderRules _orders;
     private readonly MovedOccurrenceRules _moved;
     private readonly TriggerRules _triggers;
     private readonly CallRules _calls;
@@ -39,6 +40,7 @@ internal sealed class HistoryChecker : IDisposable
         _moves = new MoveRules(jobs);
         _occurrences = new OccurrenceRules(jobs, Counts);
         _delays = new FixedDelayRules(Counts);
+        _orders = new OrderRules(Counts);
         _moved = new MovedOccurrenceRules(Counts);
         _triggers = new TriggerRules(Counts);
         _calls = new CallRules(jobs, Counts);
@@ -215,6 +217,7 @@ internal sealed class HistoryChecker : IDisposable
         }
 
         _delays.Check(entry);
+        _orders.Check(entry);
         _moved.Check(entry);
         _moves.Check(entry);
     }

@@ -245,12 +245,17 @@ internal sealed partial class World : IDisposable
         }
     }
 
-    // Once the queues exist and the faults are healed, starts a simulated operator that resumes any paused queue.
+    // Once the queues exist and the faults are healed, starts operators that resume queues and unblock keys.
     private void KeepResumed()
     {
         if (_isBootstrapped && _isHealed && Array.Exists(_plan.Operations, each => each.Kind == OperationKind.Pause))
         {
             new ClientActor(this, NewProcess("operator", 0)).KeepResumed();
+        }
+
+        if (_isBootstrapped && _isHealed && Options.IsOrdered)
+        {
+            new ClientActor(this, NewProcess("unblocker", 0)).KeepUnblocked();
         }
 
         if (_isBootstrapped && _isHealed && Counts.WrongClocks > 0 && !HasLeaps)

@@ -97,6 +97,15 @@ internal sealed record OccurrencesEnded(long Schedule, OccurrenceEntry Line) : F
 /// </param>
 internal sealed record ScheduleGone(long Schedule, long KnownMs, long[] Waiting) : Fact;
 
+/// <summary>The state of a changed run that has a key in an ordered queue, after an entry.</summary>
+/// <param name="Line">The queue and the key.</param>
+/// <param name="Blocks">True if the run would block its key by becoming dead or unknown.</param>
+internal sealed record OrderedRunSeen(long Seq, string Line, RunState State, bool Blocks) : Fact
+{
+    /// <summary>True if the rules leave open when the run joined its line.</summary>
+    public bool IsInDoubt { get; init; }
+}
+
 internal sealed record NamespaceDeleted(string Name) : Fact;
 
 /// <summary>A lease timed out while its session was alive.</summary>

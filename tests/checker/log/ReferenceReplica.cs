@@ -59,6 +59,7 @@ internal sealed class ReferenceReplica : IDisposable
                 run => new RunDueAgain(run.Seq, DueOf(run))),
             .. _facts.Read(entry.Commands, results, _effects, _engine.Clock.NowMs, _engine.Clock.SteadyMs),
             .. _schedules.Read(_check.State),
+            .. _check.State.Changed.Where(static run => run.Queue.Order.AppliesTo(run)).Select(OrderedOf),
             .. rewindMs == 0 ? [] : _check.State.Schedules.Values.Select(
                 static schedule => new TimeRewound(schedule.Seq, [.. schedule.Passed])),
         ];
@@ -99,6 +100,13 @@ internal sealed class ReferenceReplica : IDisposable
         RunState.Ready => run.ReadyMs,
         _ => Math.Min(run.ReadyMs, _engine.Clock.NowMs),
     };
+
+    private static OrderedRunSeen OrderedOf(ModelRun run) =>
+        new(run.Seq, $"{run.Queue}/{run.Key}", run.State,
+            Blocks: run.Queue.Order.Ordering == KeyOrdering.Block && !run.IsDeleted)
+        {
+            IsInDoubt = run.MayBeReady || run.HasTwin,
+        };
 
     private static Move MoveOf(ModelRun run) =>
         new(run.Seq, run.State, run.MayBeReady, run.IsLive ? 0 : ModelState.ExpiresMs(run));

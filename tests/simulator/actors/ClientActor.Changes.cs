@@ -26,6 +26,27 @@ internal sealed partial class ClientActor
         }
     });
 
+    /// <summary>Cancels the jobs that block ordered keys periodically, so that the jobs behind them finish.</summary>
+    public void KeepUnblocked() => _process.Scheduler.Post(async () =>
+    {
+        var time = _process.Clock;
+        var filter = new JobFilter { Queue = BlockingQueue, States = [JobState.Dead, JobState.Unknown] };
+        while (true)
+        {
+            await RetryAsync(async () =>
+            {
+                await foreach (var job in _client.ListAsync(filter))
+                {
+                    if (job.Key.Length > 0)
+                    {
+                        await _client.CancelManyAsync([job.Id]);
+                    }
+                }
+            });
+            await Task.Delay(TimeSpan.FromSeconds(1), time);
+        }
+    });
+
     /// <summary>
     /// Simulates an operator who runs accept-time when cluster time is far from the nodes' clocks. Without this, a
     /// cluster whose first leader had a wrong clock cannot make progress.

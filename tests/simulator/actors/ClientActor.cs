@@ -51,6 +51,8 @@ internal sealed partial class ClientActor
 
     public SchedClient Client => _client;
 
+    private static string BlockingQueue => World.Queues[1];
+
     private long Now => _world.Timeline.Now;
 
     public void Start(IEnumerable<(int Number, Operation Operation)> open)
@@ -84,6 +86,9 @@ internal sealed partial class ClientActor
             BackoffMax = TimeSpan.FromMilliseconds(_world.Options.BackoffMsMax),
         },
         Limits = _world.Options.HasLimits ? Limits : null,
+        Ordering = !_world.Options.IsOrdered ? QueueOrdering.None
+            : queue == BlockingQueue ? QueueOrdering.Block
+            : QueueOrdering.Continue,
     });
 
     private async void Do(int number, Operation operation)

@@ -89,7 +89,9 @@ internal sealed class JobRegistry(Plan.Options options)
     {
         if (count >= AlikeMin && !Knows(IdOf(first)) && new SeededRandom(options.Seed, $"block-{first}").Happens(2, 3))
         {
-            var common = Draw(IdOf(first), now) with { Unique = null };
+            // A large block with one ordered key would take too long, because its jobs run one at a time.
+            var drawn = Draw(IdOf(first), now);
+            var common = drawn with { Unique = null, Key = options.IsOrdered && count > 100 ? null : drawn.Key };
             for (var i = 0; i < count; i++)
             {
                 var id = Encoding.UTF8.GetString(JobIds.TextOf(SeriesHigh, SeriesLow + ((ulong)first << 10) + (uint)i));
@@ -117,7 +119,7 @@ internal sealed class JobRegistry(Plan.Options options)
             Id = id,
             Type = "simulated",
             Queue = World.Queues[random.Below(World.Queues.Length)],
-            Key = random.Happens(1, 4) ? $"key-{random.Below(3)}" : null,
+            Key = random.Happens(1, 4) ? $"key-{random.Below(options.IsOrdered ? 8 : 3)}" : null,
             Due = due,
             Delay = due is null && delayMs > 0 ? delay : null,
             Priority = random.Happens(1, 2) ? random.Below(8) : null,

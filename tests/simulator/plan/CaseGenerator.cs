@@ -77,6 +77,7 @@ internal sealed class CaseGenerator(ulong seed)
         HandlerMsMax = 1,
         LongHandlers = 0,
         HasLimits = false,
+        IsOrdered = false,
         OddDuesPerMille = 10,
         RetriesPerMille = Math.Min(options.RetriesPerMille, 10),
         ReleasesPerMille = Math.Min(options.ReleasesPerMille, 10),
@@ -120,6 +121,7 @@ internal sealed class CaseGenerator(ulong seed)
         RulesPerMille = Pick(_options, 0, 200, 500),
         SnoozesPerMille = Pick(_options, 0, 0, 50),
         HasLimits = _options.Happens(1, 4),
+        IsOrdered = new SeededRandom(seed, "ordering").Happens(1, 4),
         HasSchedules = _options.Happens(2, 3),
         HuntsPerMille = Pick(_options, 0, 0, 50, 150),
     };

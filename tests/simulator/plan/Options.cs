@@ -92,4 +92,7 @@ internal sealed record Options
 
     /// <summary>If true, queues and keys have concurrency and rate limits.</summary>
     public bool HasLimits { get; init; }
+
+    /// <summary>If true, both queues have strict order per key, and a dead job blocks its key in one of them.</summary>
+    public bool IsOrdered { get; init; }
 }

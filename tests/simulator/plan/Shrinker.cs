@@ -90,6 +90,7 @@ internal sealed class Shrinker(Func<Case, Report> run, int runsMax)
             static options => options with { RulesPerMille = 0 },
             static options => options with { SnoozesPerMille = 0 },
             static options => options with { HasLimits = false },
+            static options => options with { IsOrdered = false },
             static options => options with { LeavesMinorityBroken = false },
             static options => options with { NodeDriftPerMillion = 0, WorkerDriftPerMillion = 0 },
             static options => options with { CheckpointEvery = 1_000 },
