@@ -65,9 +65,10 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
         _ => RankOf(run) < TimelineForecast.LongMs ? ("short", "", run.Schedule.Revision) : ("single", "", index),
     };
 
-    private TimelineGroup? GroupOf(IEnumerable<TimelineRun> runs)
+    private TimelineGroup? GroupOf(IEnumerable<TimelineRun> group)
     {
-        var type = runs.First().Schedule.Group;
+        TimelineRun[] runs = [.. group];
+        var type = runs[0].Schedule.Group;
         var schedules = type is not null && runs.All(run => run.Schedule.Group == type)
             ? runs.DistinctBy(static run => run.Schedule.Revision).Count()
             : 0;

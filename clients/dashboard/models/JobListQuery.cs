@@ -34,9 +34,7 @@ public sealed class JobListQuery(PageContext view)
 
     public bool HasTimeRange => ValuesOf("since").Any() || ValuesOf("until").Any();
 
-    public JobFilter Filter => JobTab.Find(view.Word("state")) is { } tab
-        ? FilterOf(tab)
-        : throw Invalid("state", view.Word("state"), string.Join(", ", JobTab.ByState.Select(static tab => tab.Word)));
+    public JobFilter Filter => FilterOf(ReadTab());
 
     private IEnumerable<(string Name, string Value)> Given =>
         Conditions.SelectMany(name => ValuesOf(name).Select(value => (name, value)));
@@ -105,6 +103,9 @@ public sealed class JobListQuery(PageContext view)
 
     private static SchedException Invalid(string name, string value, string expected) => new(
         ErrorCode.InvalidArgument, "", $"The filter '{name}' cannot be '{UserText.Short(value)}'. Use {expected}.");
+
+    private JobTab ReadTab() => JobTab.Find(view.Word("state"))
+        ?? throw Invalid("state", view.Word("state"), string.Join(", ", JobTab.ByState.Select(static tab => tab.Word)));
 
     private string? Wanted(string name) => ValuesOf(name).ToArray() switch
     {

@@ -105,7 +105,8 @@ public sealed class FixedDelayTests
             Assert.Null(await PutAsync(script, stored.Spec));
             var now = script.Time.GetUtcNow();
             var backfill = await Assert.ThrowsAsync<SchedException>(
-                () => script.Client.Schedules.BackfillAsync("s", now.AddHours(-2), now.AddHours(-1)));
+                () => script.Client.Schedules.BackfillAsync(
+                    "s", now.AddHours(-2), now.AddHours(-1), cancellationToken: CancellationToken.None));
             Assert.Equal(ErrorReasons.InvalidField, backfill.Reason);
         });
 

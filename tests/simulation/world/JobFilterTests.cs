@@ -81,7 +81,7 @@ public sealed class JobFilterTests
         var group = Assert.Single((await client.CountErrorsAsync(new() { Failed = true })).Errors);
         Assert.Equal((3, 1), (group.Count, group.FailedPermanently));
         var error = await Assert.ThrowsAsync<SchedException>(
-            () => client.CountAsync(new() { Running = true, Prefetched = true }));
+            () => client.CountAsync(new() { Running = true, Prefetched = true }, null, CancellationToken.None));
         Assert.Equal("filter.prefetched", Assert.Single(error.Fields).Path);
     });
 

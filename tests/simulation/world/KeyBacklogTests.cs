@@ -63,7 +63,7 @@ public sealed class KeyBacklogTests
         await script.Client.SubmitAsync(new JobRequest { Id = "only", Type = "t", Key = "acme" });
         _ = new JobWorker(script.WorkerOptions, async (_, _) =>
         {
-            await script.Client.Admin.PauseQueueAsync("default");
+            await script.Client.Admin.PauseQueueAsync("default", cancellationToken: CancellationToken.None);
             return JobResult.Release("busy");
         }).RunAsync(CancellationToken.None);
         await WaitAsync(script, 3 * Second);

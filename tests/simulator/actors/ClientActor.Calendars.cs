@@ -10,7 +10,7 @@ internal sealed partial class ClientActor
     private const string MovingSchedule = "schedule-moving";
 
     // The content is derived from the number alone, so retries are idempotent.
-    private Task PutCalendarAsync(int number)
+    private Task<CalendarResult> PutCalendarAsync(int number)
     {
         var random = new SeededRandom(_world.Options.Seed, $"calendar {number}");
         var (dates, gap) = (new List<string>(), 0);
