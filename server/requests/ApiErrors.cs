@@ -442,11 +442,14 @@ internal static class ApiErrors
         ResultCode.TooManyBatches => TooManyBatches(),
         ResultCode.BatchFull => BatchFull(what),
         ResultCode.OutOfBounds => InvalidField("request", $"a number or length in '{what}' is out of bounds."),
-        _ => OfCluster(code, what),
+        _ => OfOthers(code, what),
     };
 
-    private static ApiError OfCluster(ResultCode code, string what) => code switch
+    private static ApiError OfOthers(ResultCode code, string what) => code switch
     {
+        ResultCode.CalendarInUse => new(StatusCode.FailedPrecondition, ErrorReason.CalendarInUse,
+            $"Schedules use calendar '{what}'. Change or delete them first; 'schedctl calendar get' lists them.",
+            ("calendar", what)),
         ResultCode.WrongEra => NoLeader(),
         ResultCode.ClusterPaused => ClusterPaused(),
         ResultCode.NotEmpty => NotEmpty(what, "", new Deletion(), isForced: false),

@@ -64,6 +64,7 @@ internal static class ErrorFingerprinter
         for (var i = 0; i < line.Length; i++)
         {
             var end = EndOfQuote(line, i);
+            text.Length -= end >= 0 && i > 0 && IsBytesPrefix(line, i - 1) ? 1 : 0;
             text.Append(end < 0 ? line[i] : '#');
             i = Math.Max(i, end);
         }
@@ -87,11 +88,19 @@ internal static class ErrorFingerprinter
             '「' => "」",
             _ => "",
         };
-        for (var i = start + 1; i < line.Length && closers.Length > 0; i++)
+
+        // A backslash escapes the next character, unless it ends the value, as in a Windows path.
+        return closers.Length == 0 ? -1
+            : FindCloser(line, start, closers, hasEscapes: true) is >= 0 and var end ? end
+            : FindCloser(line, start, closers, hasEscapes: false);
+    }
+
+    private static int FindCloser(string line, int start, string closers, bool hasEscapes)
+    {
+        for (var i = start + 1; i < line.Length; i++)
         {
-            if (line[i] == '\\' && line.AsSpan(Math.Min(i + 2, line.Length)).ContainsAny(closers))
+            if (hasEscapes && line[i] == '\\')
             {
-                // Skip an escaped character, unless the backslash ends the value, as in a Windows path.
                 i++;
             }
             else if (closers.Contains(line[i], StringComparison.Ordinal)

@@ -263,6 +263,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     {
         ref var history = ref Change(ref row);
         history.Lines[PlaceOf(history.Written++)] = line;
+        history.Written -= history.Written == 2 * OccurrenceHistory.LinesMax ? OccurrenceHistory.LinesMax : 0;
         history.Totals[(int)outcome - 1] += count;
     }
 

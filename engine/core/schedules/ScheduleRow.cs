@@ -216,6 +216,12 @@ internal struct OccurrenceHistory : IRow
     public long MissedDueMs;
 
     /// <summary>
+    /// The number of history rows written, less a multiple of <see cref="LinesMax"/> once the rows are all in use. The
+    /// rows form a ring buffer, in which a new row overwrites the oldest.
+    /// </summary>
+    public int Written;
+
+    /// <summary>
     /// The last clock era (<see cref="ApplyContext.Era"/>) in which an occurrence fired. The fields below hold the
     /// range of fire times in that era and in the era before it. After a clock rewind, the schedule skips these ranges
     /// so that no occurrence fires twice.
@@ -232,12 +238,6 @@ internal struct OccurrenceHistory : IRow
 
     /// <summary>Totals since the schedule was created, by <see cref="ScheduleOutcome"/> minus 1.</summary>
     public OutcomeTotals Totals;
-
-    /// <summary>
-    /// The total number of history rows ever written. The rows form a ring buffer, in which a new row overwrites the
-    /// oldest.
-    /// </summary>
-    public long Written;
 
     /// <summary>The median duration of recent successful runs; 0 if there are none.</summary>
     public readonly int UsualRunMs

@@ -83,11 +83,7 @@ internal sealed partial class ScheduleEndpoint
             ThrowIf(applied.Result.Code switch
             {
                 ResultCode.CalendarNotFound => CalendarNotFound(request.Name),
-                ResultCode.CalendarInUse => new ApiError(
-                    StatusCode.FailedPrecondition, ErrorReason.CalendarInUse,
-                    $"Schedules use calendar '{request.Name}'. Change or delete them first. To list them, run: "
-                        + ShellCommand.For(request.Name, space, "calendar get"),
-                    ("calendar", request.Name)),
+                ResultCode.CalendarInUse => Of(ResultCode.CalendarInUse, request.Name),
                 var code => Of(code, space),
             });
             return new DeleteCalendarResponse();

@@ -88,7 +88,10 @@ public sealed class StatsTests(DashboardNode node) : IClassFixture<DashboardNode
         var finish = new TaskCompletionSource();
         var options = new JobWorkerOptions
         {
-            Endpoints = [node.Endpoint], Namespace = Space, Queues = ["import", "sync"], Slots = 4,
+            Endpoints = [node.Endpoint],
+            Namespace = Space,
+            Queues = ["import", "sync"],
+            Slots = 4,
         };
         var working = new JobWorker(options, async (job, _) =>
         {
