@@ -47,11 +47,18 @@ public sealed partial class DashboardPageTests(DashboardNode node) : IClassFixtu
         // Filter out other tests' queues, whose wait times keep changing.
         const string Path = "/queues?name=fresh";
         (string, string)[] refresh = [("Sched-Refresh", "1")];
-        var (_, tag, first) = await node.AskAsync(HttpMethod.Get, Path, refresh);
-        Assert.Contains("id=\"queues\" data-live", first, StringComparison.Ordinal);
-        Assert.Equal(
-            HttpStatusCode.NotModified,
-            (await node.AskAsync(HttpMethod.Get, Path, [.. refresh, ("If-None-Match", tag)])).Status);
+        var tag = "";
+
+        // The menu's counts include other tests' jobs, so they may change between two requests.
+        await Raft.Eventually.HoldsAsync(
+            async () =>
+            {
+                (_, tag, var first) = await node.AskAsync(HttpMethod.Get, Path, refresh);
+                Assert.Contains("id=\"queues\" data-live", first, StringComparison.Ordinal);
+                var second = await node.AskAsync(HttpMethod.Get, Path, [.. refresh, ("If-None-Match", tag)]);
+                return second.Status == HttpStatusCode.NotModified;
+            },
+            "an unchanged page is not sent again");
 
         await node.Client.Admin.PutQueueAsync("fresh", cancellationToken: Stop);
         await Raft.Eventually.HoldsAsync(

@@ -135,7 +135,7 @@ public sealed class StatsTests(DashboardNode node) : IClassFixture<DashboardNode
         var before = shown.Of(await QueueAsync());
 
         // Use a unique URL to bypass the node's one-second page cache.
-        var text = DashboardNode.TextOf(await node.ReadAsync($"{shown.Path}?read={_reads++}"));
+        var text = DashboardNode.TextOf(await node.ReadAsync($"{shown.Path}?read{_reads++}="));
         var after = shown.Of(await QueueAsync());
 
         var stats = Regex.Match(text, shown.Stats) is { Success: true } match
