@@ -164,6 +164,7 @@ public sealed partial class JobListTests(DashboardNode node) : IClassFixture<Das
         var html = await node.ReadAsync("/jobs?queue=csv&state=errors");
 
         Assert.Equal("9", Assert.Single(GroupSize().Matches(DashboardNode.TextOf(html))).Groups[1].Value);
+        Assert.DoesNotContain("&lt;time", html, StringComparison.Ordinal);
         Assert.Contains("ask=requeue", html, StringComparison.Ordinal);
         Assert.DoesNotContain("btn main", html, StringComparison.Ordinal);
     }
