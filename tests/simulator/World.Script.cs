@@ -73,6 +73,13 @@ internal sealed class ScriptContext(World world, Process process)
     /// <summary>Default options for a worker in this process.</summary>
     public JobWorkerOptions WorkerOptions => WorkerActor.OptionsOf(world, process);
 
+    /// <summary>Lets simulated time pass.</summary>
+    public Task WaitAsync(TimeSpan delay)
+    {
+        var time = Time;
+        return Task.Delay(delay, time, CancellationToken.None);
+    }
+
     /// <inheritdoc cref="World.InjectIntoLeader"/>
     public void InjectIntoLeader(Plan.FaultKind kind) => world.InjectIntoLeader(kind);
 }

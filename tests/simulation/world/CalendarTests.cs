@@ -30,8 +30,7 @@ public sealed class CalendarTests
             Assert.InRange(script.Time.GetUtcNow(), Sunday, Sunday.AddSeconds(1));
             await api.PutCalendarAsync(NewCalendar());
             script.InjectIntoLeader(FaultKind.CrashNode);
-            var time = script.Time;
-            await Task.Delay(TimeSpan.FromSeconds(10), time, CancellationToken.None);
+            await script.WaitAsync(TimeSpan.FromSeconds(10));
 
             var schedule = await api.GetScheduleAsync(new() { Name = "s" });
             Assert.Equal(1, Assert.Single(schedule.Totals).Count);
@@ -125,7 +124,7 @@ public sealed class CalendarTests
                 From = Sunday.AddDays(-10).ToTimestamp(),
                 To = Sunday.AddHours(-1).ToTimestamp(),
             });
-            await PassAsync(TimeSpan.FromSeconds(10), script.Time);
+            await script.WaitAsync(TimeSpan.FromSeconds(10));
 
             Assert.Equal([20, 24, 25, 26, 27], ran);
         });
@@ -152,8 +151,6 @@ public sealed class CalendarTests
         });
 
     private static V1.ScheduleService.ScheduleServiceClient ApiOf(ScriptContext script) => new(script.Client.Invoker);
-
-    private static Task PassAsync(TimeSpan delay, TimeProvider time) => Task.Delay(delay, time, CancellationToken.None);
 
     private static V1.PutCalendarRequest NewCalendar(params string[] dates) =>
         new() { Calendar = new() { Name = "c", Dates = { dates }, Weekend = { "none" } } };

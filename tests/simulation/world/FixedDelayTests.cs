@@ -51,7 +51,7 @@ public sealed class FixedDelayTests
         var spec = NewSpec();
         spec.Paused = true;
         Assert.Null(await PutAsync(script, spec));
-        await PassAsync(10 * Delay, script.Time);
+        await script.WaitAsync(10 * Delay);
         await script.Client.Schedules.ResumeAsync("s", catchUp: true);
 
         var runs = await RunAsync(script, 2, static _ => JobResult.Success());
@@ -69,7 +69,7 @@ public sealed class FixedDelayTests
         Assert.Null(await PutAsync(script, spec));
 
         var run = Assert.Single(await RunAsync(script, 1, static _ => JobResult.Success()));
-        await PassAsync(Slack, script.Time);
+        await script.WaitAsync(Slack);
 
         Assert.InRange(run.Start, start, start + Slack);
         var schedule = await SchedulesOf(script).GetScheduleAsync(new() { Name = "s" });
@@ -110,8 +110,6 @@ public sealed class FixedDelayTests
             Assert.Equal(ErrorReasons.InvalidField, backfill.Reason);
         });
 
-    private static Task PassAsync(TimeSpan delay, TimeProvider time) => Task.Delay(delay, time, CancellationToken.None);
-
     private static V1.ScheduleSpec NewSpec() =>
         new() { Name = "s", Times = new() { FixedDelay = "10s" }, Policy = new(), Job = new() { Type = "t" } };
 
@@ -133,7 +131,7 @@ public sealed class FixedDelayTests
         _ = new JobWorker(script.WorkerOptions with { Slots = 4 }, async (_, _) =>
         {
             var start = script.Time.GetUtcNow();
-            await PassAsync(RunTime, script.Time);
+            await script.WaitAsync(RunTime);
             runs.Add((start, script.Time.GetUtcNow()));
             if (runs.Count == count)
             {

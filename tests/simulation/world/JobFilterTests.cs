@@ -68,8 +68,7 @@ public sealed class JobFilterTests
             Job with { Id = "permanent" }, Job with { Id = "exhausted", Retry = new() { MaxAttempts = 1 } },
             Job with { Id = "running" }, Job with { Id = "next-1" }, Job with { Id = "next-2" },
         ]);
-        var time = script.Time;
-        await Task.Delay(TimeSpan.FromSeconds(5), time, CancellationToken.None);
+        await script.WaitAsync(TimeSpan.FromSeconds(5));
 
         await FindsAsync(script, new() { States = [JobState.Scheduled], WithoutFailed = true }, "scheduled");
         await FindsAsync(script, new() { States = [JobState.Scheduled], Failed = true }, "retrying");

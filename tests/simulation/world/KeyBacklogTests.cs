@@ -66,7 +66,7 @@ public sealed class KeyBacklogTests
             await script.Client.Admin.PauseQueueAsync("default", cancellationToken: CancellationToken.None);
             return JobResult.Release("busy");
         }).RunAsync(CancellationToken.None);
-        await WaitAsync(script, 3 * Second);
+        await script.WaitAsync(3 * Second);
 
         var key = Assert.Single((await ReadAsync(script, new())).Keys);
 
@@ -80,14 +80,14 @@ public sealed class KeyBacklogTests
             await SubmitAsync(script, "default", [.. Enumerable.Repeat("acme", 1_100)]);
             _ = new JobWorker(script.WorkerOptions with { Slots = 2_000 }, async (job, _) =>
             {
-                await WaitAsync(script, (job.Id == "last" ? 8 : 4) * Second);
+                await script.WaitAsync((job.Id == "last" ? 8 : 4) * Second);
                 return JobResult.Release("busy");
             }).RunAsync(CancellationToken.None);
-            await WaitAsync(script, Second);
+            await script.WaitAsync(Second);
             await script.Client.SubmitAsync(new JobRequest { Id = "last", Type = "t", Key = "globex" });
-            await WaitAsync(script, Second);
+            await script.WaitAsync(Second);
             await script.Client.Admin.PauseQueueAsync("default");
-            await WaitAsync(script, 10 * Second);
+            await script.WaitAsync(10 * Second);
 
             var backlog = await ReadAsync(script, new());
 
@@ -108,7 +108,7 @@ public sealed class KeyBacklogTests
             await script.Client.Admin.PutQueueAsync("default", new QueuePolicy { Limits = limits });
             await SubmitAsync(script, "default", "acme", "acme", "acme");
             await StartWorkerAsync(script, slots, quickJobs: 0);
-            await WaitAsync(script, Second);
+            await script.WaitAsync(Second);
 
             var key = Assert.Single((await ReadAsync(script, new())).Keys);
             var queue = Assert.Single(await script.Client.Admin.FindQueuesAsync("default"));
@@ -127,7 +127,7 @@ public sealed class KeyBacklogTests
         const int Slots = 4;
         await SubmitAsync(script, "default", [.. Enumerable.Repeat("acme", 1_000)]);
         await StartWorkerAsync(script, Slots, quickJobs: 400);
-        await WaitAsync(script, TimeSpan.FromMilliseconds(50));
+        await script.WaitAsync(TimeSpan.FromMilliseconds(50));
 
         var key = Assert.Single((await ReadAsync(script, new())).Keys);
         var queue = Assert.Single(await script.Client.Admin.FindQueuesAsync("default"));
@@ -157,7 +157,7 @@ public sealed class KeyBacklogTests
                 slow.TrySetResult();
             }
 
-            await WaitAsync(script, isQuick ? TimeSpan.FromMilliseconds(1) : TimeSpan.FromHours(1));
+            await script.WaitAsync(isQuick ? TimeSpan.FromMilliseconds(1) : TimeSpan.FromHours(1));
             return JobResult.Success();
         }).RunAsync(CancellationToken.None);
         return slow.Task;
@@ -172,10 +172,4 @@ public sealed class KeyBacklogTests
         await script.Client.SubmitManyAsync(
             [.. keys.Select(key => new JobRequest { Type = "t", Queue = queue, Key = key })]),
         static result => Assert.Null(result.Error));
-
-    private static Task WaitAsync(ScriptContext script, TimeSpan delay)
-    {
-        var time = script.Time;
-        return Task.Delay(delay, time, CancellationToken.None);
-    }
 }

@@ -22,19 +22,19 @@ public sealed class ManualScheduleTests
             return ValueTask.FromResult(seen.Count == 1 ? JobResult.Fail("no") : JobResult.Success());
         }).RunAsync(CancellationToken.None);
         Assert.Null(await PutAsync(script, NewSpec()));
-        await WaitAsync(script);
+        await script.WaitAsync(Pause);
         Assert.Empty(seen);
 
         var run = await TriggerAsync(script, "1", "own");
-        await WaitAsync(script);
+        await script.WaitAsync(Pause);
         await script.Client.RequeueAsync(run.Id);
         foreach (var (operation, payload) in new[] { ("2", ""), ("3", null) })
         {
-            await WaitAsync(script);
+            await script.WaitAsync(Pause);
             await TriggerAsync(script, operation, payload);
         }
 
-        await WaitAsync(script);
+        await script.WaitAsync(Pause);
         Assert.Equal(["own", "own", "next", "", "next", "stored", "next"], seen);
         var schedule = await ApiOf(script).GetScheduleAsync(new() { Name = "s" });
         Assert.Equal((V1.ScheduleState.Active, 0), (schedule.State, schedule.Next.Count));
@@ -48,7 +48,7 @@ public sealed class ManualScheduleTests
             Assert.Null(await PutAsync(script, NewSpec()));
             Assert.False((await TriggerAsync(script, "1", "secret")).Duplicate);
             script.InjectIntoLeader(FaultKind.CrashNode);
-            await WaitAsync(script);
+            await script.WaitAsync(Pause);
 
             Assert.True((await TriggerAsync(script, "1", "secret")).Duplicate);
             Assert.Equal(ErrorReasons.JobIdReused, await ReasonOfAsync(TriggerAsync(script, "1", "other")));
@@ -138,10 +138,4 @@ public sealed class ManualScheduleTests
 
     private static async Task<string> ReasonOfAsync(Task call) =>
         (await Assert.ThrowsAnyAsync<SchedException>(() => call)).Reason;
-
-    private static Task WaitAsync(ScriptContext script)
-    {
-        var time = script.Time;
-        return Task.Delay(Pause, time, CancellationToken.None);
-    }
 }

@@ -20,7 +20,7 @@ public sealed class PrefetchTests
         {
             var started = new TaskCompletionSource<DateTimeOffset>();
             await StartImportAsync(script, _ => started.SetResult(script.Time.GetUtcNow()));
-            await WaitAsync(script, TimeSpan.FromMilliseconds(afterMs));
+            await script.WaitAsync(TimeSpan.FromMilliseconds(afterMs));
 
             var submitted = script.Time.GetUtcNow();
             await script.Client.SubmitAsync(new JobRequest { Type = "t", Queue = "other", Priority = 0 });
@@ -35,10 +35,10 @@ public sealed class PrefetchTests
         await script.Client.Admin.PutQueueAsync("other", new QueuePolicy { Limits = limits });
         var started = 0;
         await StartImportAsync(script, _ => started++);
-        await WaitAsync(script, TimeSpan.FromSeconds(3));
+        await script.WaitAsync(TimeSpan.FromSeconds(3));
 
         await SubmitAsync(script, 100, new JobRequest { Type = "t", Queue = "other", Key = "tenant" });
-        await WaitAsync(script, TimeSpan.FromSeconds(20));
+        await script.WaitAsync(TimeSpan.FromSeconds(20));
 
         Assert.InRange(started, 38, 42);
     });
@@ -51,7 +51,7 @@ public sealed class PrefetchTests
             await SubmitAsync(script, 3_000, new JobRequest { Type = "t" });
 
             await worker.SlowDownAsync(after: 1_000);
-            await WaitAsync(script, TimeSpan.FromMilliseconds(100));
+            await script.WaitAsync(TimeSpan.FromMilliseconds(100));
 
             var queue = await QueueAsync(script);
             Assert.InRange(queue.Prefetched, 100, 50 * Slots);
@@ -69,14 +69,14 @@ public sealed class PrefetchTests
             await SubmitAsync(script, 3_000, new JobRequest { Type = "t" });
 
             await worker.SlowDownAsync(after: 1_000);
-            await WaitAsync(script, TimeSpan.FromSeconds(1));
+            await script.WaitAsync(TimeSpan.FromSeconds(1));
 
             var queue = await QueueAsync(script);
             Assert.Equal((Slots, 0, 0), (queue.Leased, queue.Prefetched, queue.Failed));
 
             // The released jobs are not leased again while the handlers are slow.
             var leased = queue.Total.Started;
-            await WaitAsync(script, TimeSpan.FromSeconds(8));
+            await script.WaitAsync(TimeSpan.FromSeconds(8));
             Assert.Equal(leased, (await QueueAsync(script)).Total.Started);
         });
 
@@ -89,11 +89,11 @@ public sealed class PrefetchTests
             await SubmitAsync(script, Quick, new JobRequest { Type = "quick" });
             _ = new JobWorker(script.WorkerOptions, async (job, _) =>
             {
-                await WaitAsync(script, TimeSpan.FromMilliseconds(job.Type == "long" ? 60_000 : 2));
+                await script.WaitAsync(TimeSpan.FromMilliseconds(job.Type == "long" ? 60_000 : 2));
                 return JobResult.Success();
             }).RunAsync(CancellationToken.None);
 
-            await WaitAsync(script, TimeSpan.FromSeconds(8));
+            await script.WaitAsync(TimeSpan.FromSeconds(8));
 
             // Each released job is leased again, so extra leases count the releases. Allow some, because the worker
             // prefetches too much until it detects that the handlers are slow.
@@ -109,12 +109,12 @@ public sealed class PrefetchTests
             var started = 0;
             _ = new JobWorker(script.WorkerOptions, async (_, _) =>
             {
-                await WaitAsync(script, ++started < 3 ? TimeSpan.Zero : TimeSpan.FromMinutes(1));
+                await script.WaitAsync(++started < 3 ? TimeSpan.Zero : TimeSpan.FromMinutes(1));
                 return started == 1 ? JobResult.Retry(TimeSpan.FromSeconds(1), "smtp down") : JobResult.Release("busy");
             }).RunAsync(CancellationToken.None);
             await script.Client.SubmitAsync(new JobRequest { Id = "mail", Type = "t" });
 
-            await WaitAsync(script, TimeSpan.FromSeconds(3));
+            await script.WaitAsync(TimeSpan.FromSeconds(3));
 
             var job = await script.Client.GetAsync("mail");
             Assert.Equal(
@@ -154,7 +154,7 @@ public sealed class PrefetchTests
                 await script.Client.SubmitAsync(new JobRequest { Type = "slow" });
                 await slowStarted.Task;
                 await script.Client.RescheduleAsync("once", TimeSpan.Zero);
-                await WaitAsync(script, TimeSpan.FromMilliseconds(500));
+                await script.WaitAsync(TimeSpan.FromMilliseconds(500));
 
                 var job = await script.Client.GetAsync("once");
                 Assert.Equal((JobState.Ready, 0), (job.State, job.Attempts));
@@ -167,7 +167,7 @@ public sealed class PrefetchTests
             }
 
             await script.Client.RescheduleAsync("once", TimeSpan.Zero);
-            await WaitAsync(script, TimeSpan.FromSeconds(1));
+            await script.WaitAsync(TimeSpan.FromSeconds(1));
             Assert.Equal(JobState.Succeeded, (await script.Client.GetAsync("once")).State);
             Assert.Equal([1], attempts);
         });
@@ -183,7 +183,7 @@ public sealed class PrefetchTests
             }
             else
             {
-                await WaitAsync(script, Row);
+                await script.WaitAsync(Row);
             }
 
             return JobResult.Success();
@@ -196,12 +196,6 @@ public sealed class PrefetchTests
 
     private static async Task<QueueInfo> QueueAsync(ScriptContext script) =>
         (await script.Client.Admin.ListQueuesAsync()).Single(static queue => queue.Name == "default");
-
-    private static Task WaitAsync(ScriptContext script, TimeSpan delay)
-    {
-        var time = script.Time;
-        return Task.Delay(delay, time, CancellationToken.None);
-    }
 
     /// <summary>A worker whose handlers take 1 ms at first, and later 10 s.</summary>
     private sealed class SwitchingWorker
@@ -217,7 +211,7 @@ public sealed class PrefetchTests
                 _slow.TrySetResult();
             }
 
-            await WaitAsync(script, TimeSpan.FromMilliseconds(isQuick ? 1 : 10_000));
+            await script.WaitAsync(TimeSpan.FromMilliseconds(isQuick ? 1 : 10_000));
             return JobResult.Success();
         }).RunAsync(CancellationToken.None);
 

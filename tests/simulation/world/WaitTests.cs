@@ -36,7 +36,7 @@ public sealed class WaitTests
         };
         await client.SubmitAsync(job);
         var (waiting, watching) = (client.WaitAsync("a"), CollectAsync(client.WatchAsync("a")));
-        await PassAsync(script, 1.9);
+        await script.WaitAsync(TimeSpan.FromSeconds(1.9));
         Assert.False(waiting.IsCompleted || watching.IsCompleted);
 
         await (way switch
@@ -65,7 +65,7 @@ public sealed class WaitTests
         var now = script.Time.GetUtcNow();
         var due = now.AddTicks(-(now.UtcTicks % TimeSpan.TicksPerMinute)).AddSeconds(180 + second);
         await script.Client.SubmitAsync(Job with { Due = due });
-        await PassAsync(script, (due - script.Time.GetUtcNow()).TotalSeconds - 10);
+        await script.WaitAsync(TimeSpan.FromSeconds((due - script.Time.GetUtcNow()).TotalSeconds - 10));
         await using var updates = script.Client.WatchAsync("a").GetAsyncEnumerator();
         Assert.True(await updates.MoveNextAsync());
         Assert.Equal(JobState.Scheduled, updates.Current.State);
@@ -88,15 +88,15 @@ public sealed class WaitTests
             2 => JobResult.Fail("no"),
             _ => JobResult.Success("42"u8),
         });
-        await PassAsync(script, 4);
+        await script.WaitAsync(TimeSpan.FromSeconds(4));
         Assert.False(waiting.IsCompleted);
-        await PassAsync(script, 1.5);
+        await script.WaitAsync(TimeSpan.FromSeconds(1.5));
         Assert.Equal(JobState.Dead, (await SoonAsync(script, waiting)).State);
         Assert.Contains(await SoonAsync(script, watching), static it => it.State == JobState.Scheduled);
 
         await script.Client.RequeueAsync("a");
         var result = script.Client.GetResultAsync("a");
-        await PassAsync(script, 5.5);
+        await script.WaitAsync(TimeSpan.FromSeconds(5.5));
 
         Assert.Equal("42"u8.ToArray(), (await SoonAsync(script, result)).ToArray());
     });
@@ -109,7 +109,7 @@ public sealed class WaitTests
         using var shop = script.Client.InNamespace("shop");
         await shop.SubmitAsync(Job);
         var waiting = shop.GetResultAsync("a");
-        await PassAsync(script, 1);
+        await script.WaitAsync(TimeSpan.FromSeconds(1));
 
         await queues.DeleteNamespaceAsync(new V1.DeleteNamespaceRequest { Name = "shop", Force = true });
 
@@ -125,9 +125,9 @@ public sealed class WaitTests
         var (result, watching) = (script.Client.GetResultAsync("a"), CollectAsync(script.Client.WatchAsync("a")));
         _ = new JobWorker(script.WorkerOptions, async (job, _) =>
         {
-            await PassAsync(script, 2);
+            await script.WaitAsync(TimeSpan.FromSeconds(2));
             job.ReportProgress(10 * job.Attempt);
-            await PassAsync(script, 3);
+            await script.WaitAsync(TimeSpan.FromSeconds(3));
             return job.Attempt == 1 ? JobResult.Retry(TimeSpan.FromSeconds(40), "down") : JobResult.Success("42"u8);
         }).RunAsync(CancellationToken.None);
 
@@ -149,10 +149,10 @@ public sealed class WaitTests
     {
         await script.Client.SubmitAsync(Job);
         var (waiting, watching) = (script.Client.WaitAsync("a"), CollectAsync(script.Client.WatchAsync("a")));
-        await PassAsync(script, 1);
+        await script.WaitAsync(TimeSpan.FromSeconds(1));
 
         script.InjectIntoLeader(Enum.Parse<FaultKind>(fault));
-        await PassAsync(script, 15);
+        await script.WaitAsync(TimeSpan.FromSeconds(15));
         await script.Client.CancelAsync("a");
 
         Assert.Equal(JobState.Cancelled, (await SoonAsync(script, waiting)).State);
@@ -169,7 +169,7 @@ public sealed class WaitTests
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => script.Client.WaitAsync("a", stop.Token));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => watching);
-        await PassAsync(script, 1);
+        await script.WaitAsync(TimeSpan.FromSeconds(1));
         await Work(script, static _ => JobResult.Fail("no disk"));
 
         var error = await Assert.ThrowsAsync<JobResultException>(() => SoonAsync(script, other));
@@ -199,9 +199,9 @@ public sealed class WaitTests
         var (waiting, watching) = (batches.WaitAsync("b"), CollectAsync(batches.WatchAsync("b")));
         await Work(script, static job => job.Type == "t" ? JobResult.Success() : JobResult.Fail("no"));
         await script.Client.SubmitAsync(Job with { Batch = "b" });
-        await PassAsync(script, 1);
+        await script.WaitAsync(TimeSpan.FromSeconds(1));
         await script.Client.SubmitAsync(new JobRequest { Id = "bad", Type = "bad", Batch = "b" });
-        await PassAsync(script, 1);
+        await script.WaitAsync(TimeSpan.FromSeconds(1));
         Assert.False(waiting.IsCompleted);
 
         await batches.CloseAsync("b");
@@ -242,12 +242,6 @@ public sealed class WaitTests
         _ = new JobWorker(script.WorkerOptions, (job, _) => ValueTask.FromResult(handle(job)))
             .RunAsync(CancellationToken.None);
         return Task.CompletedTask;
-    }
-
-    private static Task PassAsync(ScriptContext script, double seconds)
-    {
-        var time = script.Time;
-        return Task.Delay(TimeSpan.FromSeconds(seconds), time, CancellationToken.None);
     }
 
     private static Task<T> SoonAsync<T>(ScriptContext script, Task<T> task) => task.WaitAsync(Promptly, script.Time);
