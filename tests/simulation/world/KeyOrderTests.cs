@@ -22,7 +22,7 @@ public sealed class KeyOrderTests
             var options = script.WorkerOptions with { Slots = 2, Prefetch = 50 };
             _ = new JobWorker(options, HandleAsync).RunAsync(CancellationToken.None);
             _ = new JobWorker(options with { Name = "other" }, HandleAsync).RunAsync(CancellationToken.None);
-            await WaitAsync(script, 30 * Second);
+            await script.WaitAsync(30 * Second);
 
             // Each attempt adds its job's number twice, so an overlap or an overtaking job breaks the sort order.
             Assert.All(steps.GroupBy(static job => job % Keys), static key => Assert.Equal(key.Order(), key));
@@ -33,7 +33,7 @@ public sealed class KeyOrderTests
                 var number = int.Parse(job.Id, System.Globalization.CultureInfo.InvariantCulture);
                 steps.Add(number);
                 runningMax = Math.Max(runningMax, ++running);
-                await WaitAsync(script, number % 11 == 10 ? Second : Second / 1_000);
+                await script.WaitAsync(number % 11 == 10 ? Second : Second / 1_000);
                 running--;
                 steps.Add(number);
                 return number % 5 == 0 && job.Attempt == 1 ? JobResult.Retry(Second / 2, "busy") : JobResult.Success();
@@ -57,7 +57,7 @@ public sealed class KeyOrderTests
             Assert.Equal(ErrorReasons.InvalidState, error.Reason);
 
             await (isRequeued ? (Task)script.Client.RequeueManyAsync(["a"]) : script.Client.CancelManyAsync(["a"]));
-            await WaitAsync(script, Second);
+            await script.WaitAsync(Second);
 
             Assert.Equal(isRequeued ? "aabc" : "abc", string.Concat(started));
             Assert.Equal(0, (await QueueAsync(script)).BlockedKeys);
@@ -67,6 +67,32 @@ public sealed class KeyOrderTests
     public void With_continue_a_dead_job_does_not_block_its_key() => Simulator.World.Play(async script =>
         Assert.Equal("abc", string.Concat(await RunAsync(script, QueueOrdering.Continue))));
 
+    [Theory]
+    [InlineData(QueueOrdering.Block)]
+    [InlineData(QueueOrdering.Continue)]
+    public void A_list_and_a_bulk_cancel_of_ready_jobs_include_those_behind_a_head(QueueOrdering ordering) =>
+        Simulator.World.Play(async script =>
+        {
+            await PutAsync(script.Client, ordering);
+            await SubmitAsync(script.Client);
+            var ready = new JobFilter { Queue = "default", States = [JobState.Ready] };
+
+            var listed = new List<string>();
+            await foreach (var job in script.Client.ListAsync(ready))
+            {
+                listed.Add(job.Id);
+            }
+
+            await script.Client.BulkOperations.CancelAsync(ready);
+            await script.WaitAsync(3 * Second);
+
+            Assert.Equal("abc", string.Concat(listed.Order(StringComparer.Ordinal)));
+            foreach (var id in listed)
+            {
+                Assert.Equal(JobState.Cancelled, (await script.Client.GetAsync(id)).State);
+            }
+        });
+
     [Fact]
     public void Jobs_behind_a_running_job_wait_for_their_key_and_not_for_a_worker() =>
         Simulator.World.Play(async script =>
@@ -75,10 +101,10 @@ public sealed class KeyOrderTests
             await SubmitAsync(script.Client);
             _ = new JobWorker(script.WorkerOptions with { Slots = 1 }, async (_, _) =>
             {
-                await WaitAsync(script, TimeSpan.FromHours(1));
+                await script.WaitAsync(TimeSpan.FromHours(1));
                 return JobResult.Success();
             }).RunAsync(CancellationToken.None);
-            await WaitAsync(script, 3 * Second);
+            await script.WaitAsync(3 * Second);
 
             var (queue, key) = (await QueueAsync(script), await KeyAsync(script));
 
@@ -102,7 +128,7 @@ public sealed class KeyOrderTests
         await new JobWorker(
             script.WorkerOptions with { Namespace = "shop" },
             static (_, _) => ValueTask.FromResult(JobResult.Fail("closed"))).RunAsync(stop.Token);
-        await WaitAsync(script, Second);
+        await script.WaitAsync(Second);
 
         var error = await Assert.ThrowsAsync<SchedException>(() => DeleteAsync(force: false, isDryRun: false));
         var found = await DeleteAsync(force: true, isDryRun: true);
@@ -127,7 +153,7 @@ public sealed class KeyOrderTests
             started.Add(job.Id);
             return ValueTask.FromResult(started.Count == 1 ? JobResult.Fail("closed") : JobResult.Success());
         }).RunAsync(CancellationToken.None);
-        await WaitAsync(script, 3 * Second);
+        await script.WaitAsync(3 * Second);
         return started;
     }
 
@@ -144,10 +170,4 @@ public sealed class KeyOrderTests
 
     private static async Task<V1.KeyBacklog> KeyAsync(ScriptContext script) => Assert.Single(
         (await new V1.QueueService.QueueServiceClient(script.Client.Invoker).GetKeyBacklogAsync(new())).Keys);
-
-    private static Task WaitAsync(ScriptContext script, TimeSpan delay)
-    {
-        var time = script.Time;
-        return Task.Delay(delay, time, CancellationToken.None);
-    }
 }

@@ -66,12 +66,19 @@ internal sealed partial class ReadyRuns
         return oldestMs == long.MaxValue ? 0 : oldestMs;
     }
 
-    /// <summary>Adds the tickets of the wanted queues to a scan, including those that a limit blocks.</summary>
+    /// <summary>Adds the tickets of the wanted queues to a scan, including those that are throttled.</summary>
     public void AddTo(TicketScan scan, Func<uint, bool> isWanted)
     {
-        foreach (var line in _lines.Between(0, _lines.SlotCount).TakeWhile(_ => !scan.IsOverLimit))
+        AddTo(scan, _lines, isWanted);
+        AddTo(scan, _orders, isWanted);
+    }
+
+    private static void AddTo<TRow>(TicketScan scan, PagedTable<TRow> lists, Func<uint, bool> isWanted)
+        where TRow : unmanaged, IListRow
+    {
+        foreach (var slot in lists.Between(0, lists.SlotCount).TakeWhile(_ => !scan.IsOverLimit))
         {
-            ref readonly var tickets = ref _lines.Peek(line).Tickets;
+            var tickets = lists.Peek(slot).Tickets;
             var first = tickets.GetEnumerator();
             if (first.MoveNext() && isWanted(first.Current.Queue))
             {
