@@ -8,7 +8,7 @@ namespace Sched.Tests.Engine;
 /// </summary>
 public sealed class RandomCommandTests
 {
-    internal const int Lists = 40;
+    internal const int Lists = 72;
     private const int ListsLong = 100_000;
 
     [Theory, Seeds(Lists)]

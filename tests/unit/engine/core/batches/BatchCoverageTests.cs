@@ -34,8 +34,7 @@ public sealed class BatchCoverageTests
     [Fact]
     public void Random_commands_reach_each_combination_of_batches_with_other_features()
     {
-        foreach (var seed in Enumerable.Range(0, 3 * RandomCommandTests.Lists).Where(CommandGenerator.IsAboutBatches)
-            .TakeWhile(_ => _reached.Count < Enum.GetValues<Combination>().Length))
+        foreach (var seed in Enumerable.Range(0, RandomCommandTests.Lists).Where(CommandGenerator.IsAboutBatches))
         {
             (_batches, _deadMembers) = ([], []);
             RandomList.RunWithoutDrain(seed, Observe);
