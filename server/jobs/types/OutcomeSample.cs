@@ -15,7 +15,6 @@ internal sealed class OutcomeSample(int sizeMax)
     private const int StrataMax = 128;
 
     private readonly Dictionary<(uint Queue, RunState State, int Pace), Stratum> _strata = [];
-    private readonly List<Stratum> _all = [];
     private (uint Queue, RunState State, int Pace) _lastKey;
     private Stratum? _last;
     private int _size;
@@ -34,7 +33,7 @@ internal sealed class OutcomeSample(int sizeMax)
 
         // Each stratum keeps the outcomes with the lowest hashes. Taking every nth outcome instead would be biased if
         // job types alternate.
-        var hash = HashOf(number);
+        var hash = (long)(HashMixer.Mix((ulong)number) >> 1);
         if (hash > stratum.HashMax)
         {
             return;
@@ -43,7 +42,7 @@ internal sealed class OutcomeSample(int sizeMax)
         stratum.Kept.Enqueue(new SampledOutcome(number, outcome, stratum), -hash);
         if (++_size > sizeMax)
         {
-            var largest = _all.MaxBy(static each => each.Kept.Count)!;
+            var largest = _strata.Values.MaxBy(static each => each.Kept.Count)!;
             largest.Kept.TryDequeue(out _, out var priority);
             largest.HashMax = -priority;
             _size--;
@@ -51,23 +50,11 @@ internal sealed class OutcomeSample(int sizeMax)
     }
 
     /// <summary>Lists the sample in an order in which every prefix is also a stratified random sample.</summary>
-    public IEnumerable<SampledOutcome> List() => _all
+    public IEnumerable<SampledOutcome> List() => _strata.Values
         .SelectMany(static stratum => stratum.Kept.UnorderedItems.OrderByDescending(static item => item.Priority)
             .Select(static (item, rank) => (item.Element, Rank: rank)))
         .OrderBy(static item => item.Rank)
         .Select(static item => item.Element);
-
-    // The finalizer of SplitMix64, without the sign bit.
-    private static long HashOf(long number)
-    {
-        unchecked
-        {
-            var hash = (ulong)number * 0x9E3779B97F4A7C15;
-            hash = (hash ^ (hash >> 30)) * 0xBF58476D1CE4E5B9;
-            hash = (hash ^ (hash >> 27)) * 0x94D049BB133111EB;
-            return (long)((hash ^ (hash >> 31)) >> 1);
-        }
-    }
 
     private Stratum StratumOf((uint Queue, RunState State, int Pace) key)
     {
@@ -82,7 +69,6 @@ internal sealed class OutcomeSample(int sizeMax)
         if (!_strata.TryGetValue(key, out _last))
         {
             _strata[key] = _last = new Stratum();
-            _all.Add(_last);
         }
 
         return _last;
