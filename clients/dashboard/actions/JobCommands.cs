@@ -102,7 +102,8 @@ internal static class JobCommands
         if (action == "requeue")
         {
             // The cluster reports success for a job that has not failed, so the states are needed for a correct count.
-            JobInfo[] failed = [.. (await Task.WhenAll(ids.Select(id => client.GetAsync(id)))).Where(CanRequeue)];
+            var found = await Task.WhenAll(ids.Select(id => FindAsync(client, id)));
+            JobInfo[] failed = [.. found.OfType<JobInfo>().Where(CanRequeue)];
             ids = [.. failed.Where(job => job.State != JobState.Unknown || form["double"] == "yes")
                 .Select(static job => job.Id)];
             skipped = failed.Length - ids.Length;
@@ -124,6 +125,19 @@ internal static class JobCommands
                 $"The action failed for {NumberText.Count(rejected.Length)} of {jobs}."
                 + $"{FlashMessage.SkippedText(skipped)} First error: {first.Message}")
             : FlashMessage.At(view.With(), action, jobs, skipped: skipped);
+    }
+
+    // A selected job can be deleted, or reach the end of its retention, while the list is open.
+    private static async Task<JobInfo?> FindAsync(SchedClient client, string id)
+    {
+        try
+        {
+            return await client.GetAsync(id);
+        }
+        catch (SchedException e) when (e.Reason == ErrorReasons.JobNotFound)
+        {
+            return null;
+        }
     }
 
     private static IEnumerable<SchedException?> ErrorsOf(IEnumerable<ChangeResult> results) =>

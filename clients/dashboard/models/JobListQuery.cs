@@ -48,8 +48,9 @@ public sealed class JobListQuery(PageContext view)
     {
         ArgumentNullException.ThrowIfNull(tab);
 
-        // An ignored condition would widen a bulk action.
-        if (view.Request.Query.Keys.Except([.. Conditions, .. OtherParameters], StringComparer.Ordinal)
+        // An ignored condition would widen a bulk action. Only the error groups are paged by row number.
+        string[] paging = Tab == JobTab.Errors ? ["from"] : [];
+        if (view.Request.Query.Keys.Except([.. Conditions, .. OtherParameters, .. paging], StringComparer.Ordinal)
             .FirstOrDefault(name => ValuesOf(name).Any()) is { } unknown)
         {
             throw new SchedException(

@@ -62,12 +62,13 @@ public sealed partial class JobListTests(DashboardNode node) : IClassFixture<Das
     [InlineData("label=no-value", "no-value")]
     [InlineData("queue=misspelt", "misspelt")]
     [InlineData("maybe-duplicated=true", "maybe-duplicated")]
+    [InlineData("from=2026-01-01", "from")]
     [InlineData("type=first&type=second", "first, second")]
     public async Task An_invalid_filter_is_named_and_starts_no_bulk_operation(string query, string value)
     {
         var path = $"/jobs?{query}";
 
-        Assert.Matches($"(?s)role=\"alert\".*{value}", await node.ReadAsync(path));
+        Assert.Matches($"(?s)role=\"alert\">((?!</div>).)*{value}", await node.ReadAsync(path));
         var (status, _, _) = await node.AskAsync(
             HttpMethod.Post, path, [("Origin", node.Address.GetLeftPart(UriPartial.Authority))], ("do", "delete-all"));
         Assert.True(status is HttpStatusCode.Conflict or HttpStatusCode.NotFound, $"{status}");
@@ -167,6 +168,28 @@ public sealed partial class JobListTests(DashboardNode node) : IClassFixture<Das
         Assert.DoesNotContain("&lt;time", html, StringComparison.Ordinal);
         Assert.Contains("ask=requeue", html, StringComparison.Ordinal);
         Assert.DoesNotContain("btn main", html, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Error_groups_continue_on_a_second_page()
+    {
+        await FailAsync([.. Enumerable.Range(0, Sched.Dashboard.PageContext.RowsMax + 1).Select(
+            static i => new JobRequest { Id = $"paged-{i}-dead", Type = $"t{i}", Queue = "paged" })]);
+
+        var next = DashboardNode.LinksOf(await node.ReadAsync("/jobs?queue=paged&state=errors"))
+            .First(static link => link.Contains("from=", StringComparison.Ordinal));
+
+        Assert.Single(GroupSize().Matches(DashboardNode.TextOf(await node.ReadAsync(next))));
+    }
+
+    [Fact]
+    public async Task A_selected_job_that_no_longer_exists_does_not_prevent_the_requeue_of_the_others()
+    {
+        await FailAsync(new JobRequest { Id = "stays-dead", Type = "t", Queue = "stays" });
+
+        await node.PressAsync("/jobs?queue=stays", ("do", "requeue"), ("id", "vanished"), ("id", "stays-dead"));
+
+        await ReachesAsync("stays-dead", JobState.Ready);
     }
 
     /// <summary>Runs jobs of one queue once. The end of each job's ID says how its attempt fails.</summary>
