@@ -32,7 +32,8 @@ internal sealed class PutScheduleCommand
 
     private readonly Option<string?> _fixedDelay = new("--fixed-delay")
     {
-        Description = "Run this long after the previous run has finished: 90s, 15m. The first run is due immediately.",
+        Description = "Run this long after the previous run has finished: 90s, 15m. The first run is due immediately. "
+            + "Removes the jitter, misfire and overlap policies.",
         HelpName = "DURATION",
     };
 
@@ -258,30 +259,14 @@ internal sealed class PutScheduleCommand
             Times = new ScheduleTimes(),
             Job = new JobRequest { Type = type },
         });
-        return request.Times is { Cron: [], Every: [], RRule: [], At: [], FixedDelay: null, Manual: false }
-            ? throw new UsageException(
-                "No recurrence specified. Use --cron, --every, --fixed-delay, --rrule, --at or --manual.")
-            : request;
+        return HasRule(request.Times) ? request : throw new UsageException(
+            "No recurrence specified. Use --cron, --every, --fixed-delay, --rrule, --at or --manual.");
     }
 
-    // Keeps only the settings that apply without times, because no option removes the others.
-    private static ScheduleRequest AsManual(ScheduleRequest request) => request with
+    // Any rule replaces all existing rules, so a new cron pattern also removes an old interval.
+    private ScheduleRequest ChangeRules(ParseResult parsed, ScheduleRequest request)
     {
-        Times = new ScheduleTimes { Manual = true, TimeZone = request.Times.TimeZone },
-        Policy = request.Policy.Overlap == Overlap.AllowAll
-            ? new SchedulePolicy { MaxConcurrency = request.Policy.MaxConcurrency, Overlap = Overlap.AllowAll }
-            : new SchedulePolicy { MaxConcurrency = request.Policy.MaxConcurrency },
-    };
-
-    // Applies the command-line options to a definition; settings without an option keep their values. Any of --cron,
-    // --every, --fixed-delay, --rrule and --at replaces all existing recurrence rules, so a new cron pattern also
-    // removes an old interval.
-    private ScheduleRequest Change(ParseResult parsed, ScheduleRequest request)
-    {
-        request = parsed.GetValue(_manual) ? AsManual(request) : request;
-        var isNewTimes = new Option[] { _cron, _every, _fixedDelay, _rrule, _at }
-            .Any(option => parsed.GetResult(option) is not null);
-        var times = !isNewTimes ? request.Times : request.Times with
+        var times = request.Times with
         {
             Cron = parsed.GetValue(_cron) ?? [],
             Every = parsed.GetValue(_every) ?? [],
@@ -289,15 +274,22 @@ internal sealed class PutScheduleCommand
             RRule = parsed.GetValue(_rrule) ?? [],
             At = parsed.GetValue(_at) ?? [],
             FixedDelay = parsed.GetValue(_fixedDelay),
-            Manual = false,
+            Manual = parsed.GetValue(_manual),
         };
+        return HasRule(times) ? (request with { Times = times }).WithoutUnusedOptions() : request;
+    }
 
-        // These settings belong to the replaced rules, and no option removes them.
-        times = times.FixedDelay is null ? times : times with { Phase = null, DstGap = null, DstRepeat = null };
-        times = times with
+    private static bool HasRule(ScheduleTimes times) =>
+        times is not { Cron: [], Every: [], RRule: [], At: [], FixedDelay: null, Manual: false };
+
+    // Applies the command-line options to a definition. Settings without an option keep their values.
+    private ScheduleRequest Change(ParseResult parsed, ScheduleRequest request)
+    {
+        request = ChangeRules(parsed, request);
+        var times = request.Times with
         {
-            TimeZone = parsed.GetValue(_zone) ?? times.TimeZone,
-            Exclude = parsed.GetValue(_exclude) is { Length: > 0 } dates ? dates : times.Exclude,
+            TimeZone = parsed.GetValue(_zone) ?? request.Times.TimeZone,
+            Exclude = parsed.GetValue(_exclude) is { Length: > 0 } dates ? dates : request.Times.Exclude,
         };
         var changed = request with
         {

@@ -27,15 +27,18 @@ public sealed class ScheduleForm
     public ScheduleForm(ScheduleRequest present, FormFields fields, DateOnly today)
     {
         (Present, Fields) = (present, fields);
-        var (times, job, rules) = (present.Times, present.Job, present.Policy);
-        var (before, when) = (RecurrenceText.Of(times), RecurrenceForm.Read(fields, RecurrenceText.Of(times), today));
+        var before = RecurrenceText.Of(present.Times);
+        var when = RecurrenceForm.Read(fields, before, today);
+        var kept = when == before ? present
+            : (present with { Times = RecurrenceText.Change(present.Times, when) }).WithoutUnusedOptions();
+        var (times, job, rules) = (kept.Times, kept.Job, kept.Policy);
         var calendar = fields.Text("calendar", times.Calendar ?? "");
         var policy = fields.Choice("non_business_day", PolicyOf(times));
         Result = present with
         {
             Name = IsNew ? fields.Text("name", "") : present.Name,
             Etag = fields.Text("etag", present.Etag),
-            Times = (when == before ? times : RecurrenceText.Change(times, when)) with
+            Times = times with
             {
                 TimeZone = fields.Text("time_zone", times.TimeZone),
                 Exclude = fields.Read("except", times.Exclude, static dates => string.Join(", ", dates), ReadDates),

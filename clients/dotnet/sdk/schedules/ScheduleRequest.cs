@@ -88,6 +88,43 @@ public sealed record ScheduleRequest
     /// <summary>Serializes the schedule as JSON for <see cref="FromJson"/>, without its <see cref="Etag"/>.</summary>
     public string ToJson() => Messages.ToJson(ToMessage());
 
+    /// <summary>
+    /// Removes the options that a manual schedule or one with a fixed delay cannot have, such as its jitter and its
+    /// misfire policy. Use it after changing the <see cref="Times"/> of an existing schedule, because the cluster
+    /// rejects these options. Other schedules are returned unchanged.
+    /// </summary>
+    /// <remarks>
+    /// Recurrence rules are never removed. A fixed delay also keeps its excluded dates and its calendar, and is
+    /// rejected, instead of running on those days.
+    /// </remarks>
+    public ScheduleRequest WithoutUnusedOptions()
+    {
+        var times = Times with { Phase = null, DstGap = null, DstRepeat = null };
+        return Times switch
+        {
+            { Manual: true } => this with
+            {
+                Times = times with { Exclude = [], Calendar = null, NonBusinessDay = null, Start = null, End = null },
+                Policy = new SchedulePolicy
+                {
+                    MaxConcurrency = Policy.MaxConcurrency,
+                    Overlap = Policy.Overlap == Overlap.AllowAll ? Overlap.AllowAll : Overlap.Skip,
+                },
+            },
+            { FixedDelay: not null } => this with
+            {
+                Times = times,
+                Policy = new SchedulePolicy
+                {
+                    LateAfter = Policy.LateAfter,
+                    MaxRuns = Policy.MaxRuns,
+                    PauseAfterFailures = Policy.PauseAfterFailures,
+                },
+            },
+            _ => this,
+        };
+    }
+
     internal static ScheduleRequest Of(V1.ScheduleSpec schedule, string etag = "")
     {
         var message = schedule.Clone();

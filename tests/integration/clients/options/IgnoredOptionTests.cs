@@ -67,13 +67,26 @@ public sealed class IgnoredOptionTests(OneNode node) : IAsyncLifetime
     [InlineData("update", "")]
     public async Task A_schedule_switches_between_cron_and_a_fixed_delay(string verb, string type)
     {
-        await SchedctlAsync("schedule put s --cron @yearly --type t");
+        await SchedctlAsync("schedule put s --cron @yearly --type t --jitter 1m --misfire all --overlap allow-all");
 
         await SchedctlAsync($"schedule {verb} s --fixed-delay 9h{type}");
         Assert.Equal(new() { TimeZone = "UTC", FixedDelay = "9h" }, (await _context.ReadScheduleAsync("s")).Times);
 
         await SchedctlAsync($"schedule {verb} s --cron @yearly{type}");
         Assert.Equal(new() { TimeZone = "UTC", Cron = { "@yearly" } }, (await _context.ReadScheduleAsync("s")).Times);
+    }
+
+    [Theory]
+    [InlineData("--manual")]
+    [InlineData("--fixed-delay 9h")]
+    public async Task A_switch_rejects_an_unused_option_that_is_given_with_it(string flags)
+    {
+        await SchedctlAsync("schedule put s --cron @yearly --type t");
+
+        var error = await Assert.ThrowsAsync<ArgumentException>(
+            () => SchedctlAsync($"schedule update s {flags} --jitter 1m"));
+
+        MessageAssert.Has(error.Message, "jitter");
     }
 
     [Fact]

@@ -34,7 +34,7 @@ public sealed class RecurrenceTextTests
     [Fact]
     public void A_fixed_delay_replaces_other_rules_and_is_replaced_by_them()
     {
-        var times = new ScheduleTimes { Every = ["1h"], Phase = DateTimeOffset.UnixEpoch };
+        var times = new ScheduleTimes { Every = ["1h"] };
 
         var delayed = RecurrenceText.Change(times, "delay 5m");
 
