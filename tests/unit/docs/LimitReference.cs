@@ -56,6 +56,7 @@ internal static class LimitReference
                 nameof(MisfireThresholdMsMin), nameof(MisfireThresholdMsMax), nameof(LateMsMin), nameof(LateMsMax),
                 nameof(ChangesKeptMs), nameof(ChangesPerSchedule)),
             .. In(typeof(OccurrenceHistory), nameof(OccurrenceHistory.LinesMax))]),
+        ("Calendars", InEngine(nameof(CalendarBytesMax), nameof(CalendarsPerNamespace), nameof(CalendarsMax))),
         ("Batches", InEngine(nameof(JobsPerBatch), nameof(BatchesPerNamespace), nameof(BatchesKeptPerNamespace))),
         ("Namespaces", InEngine(
             nameof(QueuesPerNamespaceDefault), nameof(SchedulesPerNamespaceDefault), nameof(PoliciesMax),
