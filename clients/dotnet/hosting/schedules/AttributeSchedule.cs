@@ -23,15 +23,14 @@ internal sealed record AttributeSchedule(ScheduleTimes Times, TimeSpan? LateAfte
             return null;
         }
 
-        var policy = SharedValue(
-            all.Select(static each => each.NonBusinessDay == 0 ? null : $"{each.NonBusinessDay}"), "NonBusinessDay",
-            handler);
+        var policies = all.Select(
+            static each => each.NonBusinessDay == 0 ? null : (NonBusinessDayPolicy?)each.NonBusinessDay);
         var times = new ScheduleTimes
         {
             Cron = [.. all.Select(static each => each.Pattern)],
             TimeZone = SharedValue(all.Select(static each => each.TimeZone), "time zone", handler)!,
             Calendar = SharedValue(all.Select(static each => each.Calendar), "Calendar", handler),
-            NonBusinessDay = policy is null ? null : Enum.Parse<NonBusinessDayPolicy>(policy),
+            NonBusinessDay = SharedValue(policies, "NonBusinessDay", handler),
         };
         return Of(handler, "Cron", times, SharedValue(all.Select(static each => each.LateAfter), "LateAfter", handler));
     }
@@ -42,10 +41,10 @@ internal sealed record AttributeSchedule(ScheduleTimes Times, TimeSpan? LateAfte
         : throw new ArgumentException(
             $"[{attribute}] on {handler} has an invalid LateAfter value '{lateAfter}'. Use {DurationFormat.Forms}.");
 
-    private static string? SharedValue(IEnumerable<string?> values, string name, Type handler) =>
-        values.OfType<string>().Distinct().ToArray() switch
+    private static T? SharedValue<T>(IEnumerable<T?> values, string name, Type handler) =>
+        values.Where(static value => value is not null).Distinct().ToArray() switch
         {
-            [] => null,
+            [] => default,
             [var value] => value,
             var several => throw new ArgumentException(
                 $"The [Cron] attributes on {handler} have more than one {name}: {string.Join(", ", several)}. They "
