@@ -12,6 +12,7 @@ internal static class Redactor
 
     public static void Hide(IMessage message)
     {
+        var specBytes = (message as V1.Schedule)?.Spec?.CalculateSize();
         (message as V1.JobSpec)?.Headers.Remove(ParentResultHeader);
         (message as V1.Job)?.Redacted = true;
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
@@ -24,6 +25,11 @@ internal static class Redactor
             {
                 HideIn(field.Accessor.GetValue(message));
             }
+        }
+
+        if (message is V1.Schedule schedule)
+        {
+            schedule.Redacted |= schedule.Spec?.CalculateSize() != specBytes;
         }
     }
 

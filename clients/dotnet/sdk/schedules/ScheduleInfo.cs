@@ -13,6 +13,12 @@ public sealed class ScheduleInfo(V1.Schedule message)
     /// </summary>
     public ScheduleRequest Request { get; } = ScheduleRequest.Of(message.Spec, message.Etag);
 
+    /// <summary>
+    /// True if <see cref="Request"/> lacks a payload that the caller's role may not read. Putting it would erase that
+    /// payload.
+    /// </summary>
+    public bool IsRedacted => Proto.Redacted;
+
     /// <summary>The schedule's name.</summary>
     public string Name => Request.Name;
 

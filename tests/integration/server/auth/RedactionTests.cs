@@ -60,6 +60,9 @@ public sealed class RedactionTests(AuthCluster cluster) : IClassFixture<AuthClus
 
         Assert.Empty(seen);
         using var reader = cluster.Connect(secret);
+        Assert.True((await reader.Schedules.GetAsync("nightly", Stop)).IsRedacted);
+        Assert.False((await reader.Schedules.GetAsync("empty", Stop)).IsRedacted);
+        Assert.False((await shop.Schedules.GetAsync("nightly", Stop)).IsRedacted);
         var error = await Assert.ThrowsAsync<JobResultException>(() => reader.GetResultAsync("done", Stop));
         Assert.True(error.Job is { State: JobState.Succeeded, IsRedacted: true });
         Assert.False((await shop.GetResultAsync("done", Stop)).IsEmpty);
@@ -85,6 +88,7 @@ public sealed class RedactionTests(AuthCluster cluster) : IClassFixture<AuthClus
         };
         await shop.Schedules.PutAsync(nightly with { Job = job with { Payload = "another"u8.ToArray() } }, Stop);
         await shop.Schedules.PutAsync(nightly, Stop);
+        await shop.Schedules.PutAsync(nightly with { Name = "empty", Job = job with { Payload = default } }, Stop);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(Stop);
         var options = new JobWorkerOptions
         {
