@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Text;
 using Sched.Cli.Jobs;
+using Sched.Cli.Workers;
 using Sched.Sdk;
 
 namespace Sched.Cli.Schedules;
@@ -25,7 +27,9 @@ internal static class TriggerCommand
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var (schedule, id) = (parsed.GetValue(name)!, parsed.GetValue(operation));
-            var bytes = payload.Read(parsed, environment);
+            var bytes = payload.Read(parsed, environment) is { } given
+                ? await PayloadOfAsync(context, schedule, given, stop)
+                : null;
             var job = await context.CallAsync(client => bytes is null
                 ? client.Schedules.TriggerAsync(schedule, id, stop)
                 : client.Schedules.TriggerWithPayloadAsync(schedule, bytes, id, stop));
@@ -48,6 +52,24 @@ internal static class TriggerCommand
             return ExitCodes.Ok;
         });
         return command;
+    }
+
+    // For an HTTP job, --payload is the request body, as in 'schedule put'.
+    private static async Task<byte[]> PayloadOfAsync(
+        CommandContext context, string schedule, byte[] given, CancellationToken stop)
+    {
+        var job = (await context.CallAsync(client => client.Schedules.GetAsync(schedule, stop))).Request.Job;
+        try
+        {
+            return HttpJob.Is(job)
+                ? (HttpJob.Parse(job.Payload) with { Body = Encoding.UTF8.GetString(given) }).ToPayload()
+                : given;
+        }
+        catch (FormatException error)
+        {
+            throw new UsageException(
+                $"--payload: cannot replace the request body of '{schedule}'. {error.Message}", error);
+        }
     }
 
     // Streams the run's output to standard output. Status messages go to standard error.

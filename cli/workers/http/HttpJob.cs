@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Sched.Sdk;
 
 namespace Sched.Cli.Workers;
 
@@ -13,6 +14,8 @@ internal sealed record HttpJob(Uri Url, string Method, string Body)
     public const string Type = "call";
     public const string Queue = "calls";
     public const string ContentType = "application/vnd.sched.call+json";
+
+    public static bool Is(JobRequest job) => job is { Type: Type, ContentType: ContentType };
 
     /// <summary>Returns the URL's scheme, host and port as a prefix suitable for <c>--allow</c>.</summary>
     public static string SiteOf(Uri url) => $"{url.GetLeftPart(UriPartial.Authority)}/";

@@ -36,7 +36,7 @@ internal sealed class HttpJobOptions
     public JobRequest Apply(ParseResult parsed, JobRequest job, string? queue, string? payload)
     {
         var (url, method) = (parsed.GetValue(_url), parsed.GetValue(_method)?.ToUpperInvariant());
-        var wasCall = job is { Type: HttpJob.Type, ContentType: HttpJob.ContentType };
+        var wasCall = HttpJob.Is(job);
         if (url is null && !wasCall)
         {
             return method is not null ? throw new UsageException("--method requires --url.")

@@ -116,6 +116,17 @@ public sealed class IgnoredOptionTests(OneNode node) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_payload_of_a_triggered_HTTP_call_is_its_body()
+    {
+        await SchedctlAsync("schedule put s --manual --url https://a.test/ --method PUT --payload stored");
+
+        await SchedctlAsync("schedule trigger s --operation 1 --payload own");
+
+        var run = await _context.Client.GetAsync("s/trigger-1", TestContext.Current.CancellationToken);
+        Assert.Equal(new HttpJob(new Uri("https://a.test/"), "PUT", "own"), HttpJob.Parse(run.Payload));
+    }
+
+    [Fact]
     public async Task A_file_with_a_paused_schedule_can_be_applied_again()
     {
         const string File = "{name: s, every: 9h, paused: true, job: {type: t}}";
