@@ -49,6 +49,20 @@ internal static class CalendarCommands
         context.CallAsync(context.Schedules.PutCalendarAsync(
             new() { Namespace = space, Calendar = calendar, ValidateOnly = isDryRun }, cancellationToken: stop));
 
+    /// <summary>Prints the command that reverts a change. The cluster keeps no revisions of calendars.</summary>
+    public static void PrintUndo(CommandContext context, string space, CalendarSpec before, CalendarSpec after)
+    {
+        var dates = (before.Dates.Count > 0 ? before : after).Dates.SelectMany(static date => new[] { "--date", date });
+        string[] words =
+        [
+            "calendar", "put", before.Name, "--weekend", string.Join(',', before.Weekend),
+            .. before.Description == after.Description ? [] : (string[])["--description", before.Description],
+            .. before.Dates.Count == 0 && after.Dates.Count > 0 ? ["--remove"] : (string[])[],
+            .. before.Dates.SequenceEqual(after.Dates) ? [] : dates,
+        ];
+        context.Printer.Hint($"To undo the change of calendar '{before.Name}': {context.CommandLine(space, words)}");
+    }
+
     public static string ChangeOf(PutCalendarResponse response) =>
         response.Created ? "created" : response.Unchanged ? "unchanged" : "changed";
 

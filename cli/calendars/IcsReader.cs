@@ -12,6 +12,10 @@ namespace Sched.Cli.Calendars;
 /// <param name="lastYear">The last such year.</param>
 internal sealed partial class IcsReader(int firstYear, int lastYear)
 {
+    private const int LeapYear = 1972;
+
+    private static readonly DateOnly FirstDay = DateOnly.FromDateTime(DateTime.UnixEpoch);
+
     /// <summary>What the last call read, expanded and ignored.</summary>
     public string Summary { get; private set; } = "";
 
@@ -34,12 +38,13 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
         {
             var start = DateOf(each["DTSTART"] ?? throw Error(each.Line, "the event has no DTSTART."));
             var length = LengthOf(each, start);
-            days.AddRange(each.All("RRULE").SelectMany(rule => Expand(rule, start))
+            days.AddRange(each.All("RRULE").SelectMany(rule => Expand(rule, each["DTSTART"]!))
                 .Concat(each.All("RDATE").SelectMany(DatesOf))
                 .Append(start)
                 .Except(each.All("EXDATE").SelectMany(DatesOf))
                 .Except(each["RECURRENCE-ID"] is null ? replaced[each["UID"]?.Value] : [])
-                .SelectMany(first => Enumerable.Range(0, length).Select(first.AddDays)));
+                .SelectMany(first => Enumerable.Range(0, length).Select(first.AddDays))
+                .Where(static day => day >= FirstDay));
         }
 
         var recurring = events.Count(static each => each["RRULE"] is not null);
@@ -64,7 +69,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             {
                 throw Error(property.Line, $"{property.Name} has no matching BEGIN. Use a complete iCalendar file.");
             }
-            else if (property.Name == "EXRULE" || property.Parameters.Contains("RANGE=", StringComparison.Ordinal))
+            else if (property.Name == "EXRULE" || property.Parameter("RANGE") is not null)
             {
                 throw Error(property.Line, "EXRULE and RANGE are not supported. List the exceptions with EXDATE.");
             }
@@ -85,9 +90,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             if (!string.IsNullOrWhiteSpace(folded))
             {
                 yield return ContentLine().Match(Fold().Replace(folded, "")) is { Success: true, Groups: var parts }
-                    ? new Property(
-                        line, parts[1].Value.ToUpperInvariant(), parts[2].Value.ToUpperInvariant(),
-                        parts[3].Value.Trim())
+                    ? new Property(line, parts[1].Value.ToUpperInvariant(), parts[2].Value, parts[3].Value.Trim())
                     : throw Error(line, "expected NAME:VALUE. Use an iCalendar file.");
             }
 
@@ -108,10 +111,15 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             : throw Error(each.Line, $"the event lasts {days} days. Use 1 to {BusinessCalendar.GapDaysMax} days.");
     }
 
-    private DateOnly[] Expand(Property rule, DateOnly start)
+    private DateOnly[] Expand(Property rule, Property start)
     {
-        var text = string.Create(
-            CultureInfo.InvariantCulture, $"DTSTART:{start:yyyyMMdd}T000000;{UntilTime().Replace(rule.Value, "")}");
+        // Rules are expanded from 1970 on. Only a rule that repeats every year gives the same days from a later start.
+        var first = DateOf(start);
+        first = first >= FirstDay ? first
+            : EveryYear().IsMatch(rule.Value) ? new DateOnly(LeapYear, first.Month, first.Day)
+            : throw Error(start.Line, $"the recurring event starts in {first.Year}. Use a DTSTART from 1970 on.");
+        var days = Until().Replace(rule.Value, until => LocalDateOf(until, start));
+        var text = string.Create(CultureInfo.InvariantCulture, $"DTSTART:{first:yyyyMMdd}T000000;{days}");
         try
         {
             var times = new CompiledSchedule(
@@ -125,6 +133,23 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
         }
 
         static long MsOf(int year) => new DateTimeOffset(year, 1, 1, 0, 0, 0, TimeSpan.Zero).ToUnixTimeMilliseconds();
+    }
+
+    // If an event starts at midnight in a time zone, RFC 5545 requires its UNTIL to be in UTC.
+    private static string LocalDateOf(Match until, Property start)
+    {
+        if (start.Parameter("TZID") is not { } zone || !DateTimeOffset.TryParseExact(
+            until.Value, "yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal,
+            out var time))
+        {
+            return until.Groups["date"].Value;
+        }
+
+        var zones = ZoneData.Embedded;
+        zone = zones.WindowsZones.FirstOrDefault(each => each.Key == zone).Value ?? zone;
+        return zones.HasZone(zone)
+            ? time.AddMinutes(zones.OffsetMinutesAt(zone, time)).ToString("yyyyMMdd", CultureInfo.InvariantCulture)
+            : throw Error(start.Line, zones.WhyUnknown(zone));
     }
 
     private static IEnumerable<DateOnly> DatesOf(Property property) =>
@@ -155,10 +180,22 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
     [GeneratedRegex(@"^\+?P([0-9]{1,4})([DW])$")]
     private static partial Regex WholeDays();
 
-    [GeneratedRegex("(?<=UNTIL=[0-9]{8})T[0-9]{6}Z?")]
-    private static partial Regex UntilTime();
+    [GeneratedRegex("(?<=UNTIL=)(?<date>[0-9]{8})T[0-9]{6}Z?")]
+    private static partial Regex Until();
 
-    private sealed record Property(int Line, string Name, string Parameters, string Value);
+    [GeneratedRegex("^(?!.*(COUNT=|INTERVAL=(?!1(;|$)))).*FREQ=YEARLY")]
+    private static partial Regex EveryYear();
+
+    [GeneratedRegex(""";([^=;]+)=(?:"([^"]*)"|([^;]*))""")]
+    private static partial Regex NamedValue();
+
+    private sealed record Property(int Line, string Name, string Parameters, string Value)
+    {
+        public string? Parameter(string name) => NamedValue().Matches(Parameters)
+            .Where(match => match.Groups[1].Value.Equals(name, StringComparison.OrdinalIgnoreCase))
+            .Select(static match => match.Groups[2].Value + match.Groups[3].Value)
+            .FirstOrDefault();
+    }
 
     private sealed record Event(int Line, List<Property> Properties)
     {

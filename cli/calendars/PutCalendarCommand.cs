@@ -80,7 +80,8 @@ internal sealed class PutCalendarCommand
             throw new UsageException("Use either --add or --remove, with the dates in --date or --from-ics.");
         }
 
-        var calendar = await FindAsync(context, mustExist: adds || removes, stop);
+        var before = await FindAsync(context, mustExist: adds || removes, stop);
+        var calendar = before.Clone();
         if (days is not null)
         {
             var known = DaysOf(calendar.Dates);
@@ -98,6 +99,10 @@ internal sealed class PutCalendarCommand
         calendar.Description = parsed.GetValue(_description) ?? calendar.Description;
         var response = await CalendarCommands.PutAsync(context, context.RequestedNamespace, calendar, isDryRun, stop);
         Print(context.Printer, calendar, response, isDryRun);
+        if (!isDryRun && response is { Created: false, Unchanged: false })
+        {
+            CalendarCommands.PrintUndo(context, context.Namespace, before, calendar);
+        }
     }
 
     private async Task<CalendarSpec> FindAsync(CommandContext context, bool mustExist, CancellationToken stop)

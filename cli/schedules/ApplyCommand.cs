@@ -35,7 +35,7 @@ internal sealed class ApplyCommand
 
     private readonly Option<bool> _takeOver = new("--take-over")
     {
-        Description = "Also change schedules that belong to another set or to none.",
+        Description = "Also change schedules that belong to another set or to none, and the calendars they use.",
     };
 
     public static Command New(GlobalOptions globals, CliEnvironment environment)
@@ -97,6 +97,7 @@ internal sealed class ApplyCommand
         }
 
         Print(context.Printer, rows, isDryRun);
+        rows.ForEach(static row => row.PrintUndo?.Invoke());
         foreach (var space in rows.GroupBy(static row => row.Namespace))
         {
             ChangeRange.PrintUndo(context, space.Key, space.Select(static row => row.Result));
@@ -110,20 +111,13 @@ internal sealed class ApplyCommand
     {
         var put = new ScheduleSetGuard(context, context.Parsed.GetValue(_takeOver));
         var rows = new List<Row>();
-        var absent = new HashSet<(string Namespace, string? Calendar)>();
-        foreach (var (_, space, calendar) in manifest.Calendars)
+        foreach (var calendar in manifest.Calendars)
         {
-            var response = missing.Contains(space)
-                ? new V1.PutCalendarResponse { Created = true }
-                : await CalendarCommands.PutAsync(context, space, calendar, isDryRun, stop);
-            var result = new ScheduleResult { Name = calendar.Name };
-            rows.Add(new Row(space, CalendarCommands.ChangeOf(response), result) { IsCalendar = true });
-            if (isDryRun && response.Created)
-            {
-                absent.Add((space, calendar.Name));
-            }
+            rows.Add(await PutCalendarAsync(context, put, manifest, calendar, missing, isDryRun, stop));
         }
 
+        var absent = rows.Where(row => isDryRun && row.Change == "created")
+            .Select(static row => (row.Namespace, (string?)row.Result.Name)).ToHashSet();
         foreach (var space in manifest.Schedules.GroupBy(static schedule => schedule.Namespace))
         {
             ScheduleRequest[] requests = [.. space.Select(static schedule => schedule.Request)];
@@ -140,6 +134,35 @@ internal sealed class ApplyCommand
         }
 
         return rows;
+    }
+
+    private static async Task<Row> PutCalendarAsync(
+        CommandContext context, ScheduleSetGuard guard, Manifest manifest, ManifestCalendar calendar,
+        IReadOnlyList<string> missing, bool isDryRun, CancellationToken stop)
+    {
+        var (_, space, spec) = calendar;
+        var preview = missing.Contains(space)
+            ? new V1.PutCalendarResponse { Created = true }
+            : await CalendarCommands.PutAsync(context, space, spec, isDryRun: true, stop);
+        var row = new Row(space, CalendarCommands.ChangeOf(preview), new() { Name = spec.Name }) { IsCalendar = true };
+        if (preview is { Created: false, Unchanged: false })
+        {
+            if (await guard.CheckCalendarAsync(manifest, calendar, stop) is { } error)
+            {
+                return row with { Change = "rejected", Result = row.Result with { Error = error } };
+            }
+
+            var before = (await CalendarCommands.GetAsync(context, space, spec.Name, stop)).Spec;
+            row = isDryRun ? row
+                : row with { PrintUndo = () => CalendarCommands.PrintUndo(context, space, before, spec) };
+        }
+
+        if (!isDryRun)
+        {
+            await CalendarCommands.PutAsync(context, space, spec, isDryRun: false, stop);
+        }
+
+        return row;
     }
 
     private static async Task<IEnumerable<Row>> PruneAsync(
@@ -217,6 +240,9 @@ internal sealed class ApplyCommand
     private sealed record Row(string Namespace, string Change, ScheduleResult Result)
     {
         public bool IsCalendar { get; init; }
+
+        /// <summary>Prints the command that reverts a changed calendar; null for other rows.</summary>
+        public Action? PrintUndo { get; init; }
 
         public SchedException? Error => Result.Error;
     }

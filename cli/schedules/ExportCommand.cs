@@ -21,16 +21,38 @@ internal static class ExportCommand
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var schedules = await ReadAsync(context, parsed.GetValue(names)!, stop);
-            var calendars = new List<V1.CalendarInfo>();
-            foreach (var name in schedules.Select(static each => each.Request.Times.Calendar).OfType<string>()
-                .Distinct().Order(StringComparer.Ordinal))
+            if (schedules.Find(static each => each.IsRedacted) is { } redacted)
+            {
+                throw new SchedException(
+                    ErrorCode.PermissionDenied, ErrorReasons.PermissionDenied,
+                    $"Your token may not read the payload of schedule '{redacted.Name}', and applying a file without "
+                    + "it would erase it. Use a token with the role 'operate'.");
+            }
+
+            Write(schedules, await ReadCalendarsAsync(context, schedules, stop), new YamlWriter(environment.Out));
+        });
+        return command;
+    }
+
+    private static async Task<List<V1.CalendarInfo>> ReadCalendarsAsync(
+        CommandContext context, List<ScheduleInfo> schedules, CancellationToken stop)
+    {
+        var calendars = new List<V1.CalendarInfo>();
+        foreach (var name in schedules.Select(static each => each.Request.Times.Calendar).OfType<string>()
+            .Distinct().Order(StringComparer.Ordinal))
+        {
+            try
             {
                 calendars.Add(await CalendarCommands.GetAsync(context, context.RequestedNamespace, name, stop));
             }
+            catch (SchedException error) when (error.Code == ErrorCode.PermissionDenied)
+            {
+                await context.Environment.Error.WriteLineAsync(
+                    PlainText.Line($"Calendar '{name}' is not exported, because your token may not read it."));
+            }
+        }
 
-            Write(schedules, calendars, new YamlWriter(environment.Out));
-        });
-        return command;
+        return calendars;
     }
 
     private static async Task<List<ScheduleInfo>> ReadAsync(

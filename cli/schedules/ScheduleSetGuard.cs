@@ -1,3 +1,4 @@
+using Sched.Cli.Calendars;
 using Sched.Sdk;
 
 namespace Sched.Cli.Schedules;
@@ -8,6 +9,8 @@ namespace Sched.Cli.Schedules;
 /// </summary>
 internal sealed class ScheduleSetGuard(CommandContext context, bool takesOver)
 {
+    private const string OwnedByOtherSet = "OWNED_BY_OTHER_SET";
+
     /// <summary>
     /// Validates the requests, then writes the schedules using the etags read during validation, so that concurrent
     /// changes are detected.
@@ -45,6 +48,27 @@ internal sealed class ScheduleSetGuard(CommandContext context, bool takesOver)
         return results;
     }
 
+    /// <summary>
+    /// Returns an error if changing a calendar would affect a schedule of another set, because that set's file may have
+    /// its own copy of the calendar. A file without schedules may change any calendar.
+    /// </summary>
+    public async Task<SchedException?> CheckCalendarAsync(
+        Manifest manifest, ManifestCalendar calendar, CancellationToken stop)
+    {
+        var sets = manifest.Schedules.Select(static each => SetOf(each.Request)).ToHashSet();
+        var name = calendar.Spec.Name;
+        var other = takesOver || sets.Count == 0 ? null : await context.CallAsync(client => client
+            .InNamespace(calendar.Namespace).Schedules.ListAsync(cancellationToken: stop)
+            .FirstOrDefaultAsync(
+                each => each.Request.Times.Calendar == name && !each.IsBackfill && !sets.Contains(SetOf(each.Request)),
+                stop)
+            .AsTask());
+        return other is null ? null : new SchedException(
+            ErrorCode.FailedPrecondition, OwnedByOtherSet,
+            $"Schedule '{other.Name}' uses calendar '{name}' and is not in this file's set. Move the calendar to a "
+            + "file of its own, or add --take-over to change it.");
+    }
+
     // Returns an error if the file says 'paused' but the existing schedule is active. An update never pauses a
     // schedule, so it would otherwise report success while the schedule keeps running.
     private async Task<ScheduleResult> CheckPausedAsync(string space, ScheduleResult result, CancellationToken stop)
@@ -79,7 +103,7 @@ internal sealed class ScheduleSetGuard(CommandContext context, bool takesOver)
         return (request, result with
         {
             Error = new SchedException(
-                ErrorCode.FailedPrecondition, "OWNED_BY_OTHER_SET",
+                ErrorCode.FailedPrecondition, OwnedByOtherSet,
                 $"Schedule '{request.Name}' {owner}. Choose another name, or add --take-over to replace it."),
         });
     }

@@ -30,7 +30,12 @@ internal static class CalendarCodec
                     "calendar.dates",
                     $"the calendar has {bytes} bytes, and the limit is {Limits.CalendarBytesMax}. Remove past dates.")
                 : null);
-            return new PutCalendar(space, calendar.Name, stored.ToByteArray()) { LastDay = Compile(stored).LastDay };
+            var lastDay = Compile(stored).LastDay;
+            ApiErrors.ThrowIf(lastDay < 0
+                ? ApiErrors.InvalidField(
+                    "calendar.dates", $"the last date, {stored.Dates[^1]}, is before 1970. Add current dates.")
+                : null);
+            return new PutCalendar(space, calendar.Name, stored.ToByteArray()) { LastDay = lastDay };
         }
         catch (CalendarException e)
         {

@@ -89,7 +89,7 @@ public sealed class CalendarTests
         [
             new(), new() { Name = "c", Dates = { "Christmas" } }, new() { Name = "c", Weekend = { "none", "SAT" } },
             new() { Name = "c", Weekend = { "MON", "TUE", "WED", "THU", "FRI", "SAT", "SUN" } },
-            new() { Name = "c", Dates = { "2026-01-01/2027-06-01" } },
+            new() { Name = "c", Dates = { "2026-01-01/2027-06-01" } }, new() { Name = "c", Dates = { "1969-12-25" } },
         ];
         foreach (var calendar in calendars)
         {

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Sched.Cli;
 using Sched.Cli.Calendars;
 using Sched.Tests.Fakes;
+using Sched.Tests.Wording;
 using Xunit;
 
 namespace Sched.Tests.Cli;
@@ -26,6 +27,11 @@ public sealed class CalendarCommandTests
     [InlineData("dtstart;TZID=\"a:b\":20261224T000000|DTEND:20261225T000000", "261224")]
     [InlineData("DTSTART:20000101|RRULE:FREQ=YEARLY|EXDATE:20270101|RDATE:20260505", "000101 260101 260505 280101")]
     [InlineData("DTSTART:20261126|RRULE:FREQ=YEARLY;BYMONTH=11;BYDAY=4TH;UNTIL=20271231T235959Z", "261126 271125")]
+    [InlineData("DTSTART;TZID=Europe/Berlin:20261225T000000|RRULE:FREQ=YEARLY;UNTIL=20271224T230000Z", "261225 271225")]
+    [InlineData(
+        "DTSTART;TZID=Eastern Standard Time:20261225T000000|RRULE:FREQ=YEARLY;UNTIL=20271225T045959Z", "261225")]
+    [InlineData("DTSTART:19001225|RRULE:FREQ=YEARLY;INTERVAL=1", "261225 271225 281225")]
+    [InlineData("DTSTART:19691225|RDATE:20260505", "260505")]
     [InlineData("DTSTART:20260101|END:VEVENT|BEGIN:VEVENT|DTSTART:20260202T100000Z|STATUS:CANCELLED", "260101")]
     [InlineData(
         "UID:a|DTSTART:20270101|RRULE:FREQ=YEARLY|END:VEVENT|BEGIN:VEVENT|UID:a|RECURRENCE-ID:20280101"
@@ -44,6 +50,9 @@ public sealed class CalendarCommandTests
     [InlineData("DTSTART:20261224|RRULE:FREQ=HOURLY")]
     [InlineData("DTSTART:20261224|EXRULE:FREQ=YEARLY")]
     [InlineData("DTSTART:20261224|BEGIN:VEVENT")]
+    [InlineData("DTSTART:20261224|RECURRENCE-ID;range=THISANDFUTURE:20261224")]
+    [InlineData("DTSTART:19001225|RRULE:FREQ=YEARLY;INTERVAL=10")]
+    [InlineData("DTSTART;TZID=Nowhere:20261225T000000|RRULE:FREQ=YEARLY;UNTIL=20271224T230000Z")]
     [InlineData("SUMMARY:No start")]
     [InlineData("<html>")]
     public void An_event_that_is_not_a_set_of_days_is_rejected(string lines) =>
@@ -77,6 +86,54 @@ public sealed class CalendarCommandTests
 
         Assert.Equal(["c unchanged", "s unchanged"], results.Select(
             static row => $"{row["calendar"] ?? row["name"]} {row["result"]}"));
+    }
+
+    [Theory]
+    [InlineData("--date 2030-01-01 --date 2030-02-01/2030-02-03", "apply -f -")]
+    [InlineData("--date 2030-01-01", "calendar put c --date 2031-01-01 --description e")]
+    [InlineData("", "apply -f -")]
+    public async Task The_printed_command_undoes_the_change_of_a_calendar(string options, string change)
+    {
+        await RunAsync($"calendar put c --weekend FRI --description d {options}".Trim());
+        var before = _store.Calendars["c"].Clone();
+
+        var undo = (await RunAsync(change, Manifest)).Split("schedctl calendar put ")[1].Split('\n')[0];
+
+        Assert.NotEqual(before, _store.Calendars["c"]);
+        await RunAsync($"calendar put {undo}");
+        Assert.Equal(before, _store.Calendars["c"]);
+    }
+
+    [Theory]
+    [InlineData("set: one\n" + Manifest, "", true)]
+    [InlineData("set: two\n" + Manifest, "", false)]
+    [InlineData("set: two\n" + Manifest, " --take-over", true)]
+    [InlineData("calendars: [{name: c, dates: [2026-03-02]}]", "", true)]
+    public async Task A_file_with_schedules_cannot_change_a_calendar_that_another_set_uses(
+        string file, string option, bool isChanged)
+    {
+        await RunAsync("apply -f -", $"set: one\n{Manifest.Replace("2026", "2027", StringComparison.Ordinal)}");
+
+        await RunAsync($"apply -f -{option}", file, succeeds: isChanged);
+
+        Assert.Equal([isChanged ? "2026-03-02" : "2027-03-02"], _store.Calendars["c"].Dates);
+    }
+
+    [Fact]
+    public async Task Export_omits_an_unreadable_calendar_but_never_a_payload()
+    {
+        await RunAsync("apply -f -", Manifest);
+        var terminal = new Terminal();
+        terminal.Cluster.Serve = call => call.Method == "GetCalendar"
+            ? throw FakeCluster.Error(Grpc.Core.StatusCode.PermissionDenied, "PERMISSION_DENIED")
+            : _store.Serve(call);
+
+        Assert.Equal(0, await terminal.RunAsync("schedule export"));
+        Assert.StartsWith("schedules:", terminal.Out, StringComparison.Ordinal);
+        MessageAssert.Mentions(terminal.Error, "'c'");
+
+        Assert.Single(_store.All).Redacted = true;
+        Assert.Empty(await RunAsync("schedule export", succeeds: false));
     }
 
     [Fact]
