@@ -143,7 +143,7 @@ internal sealed class AlertFormatter(RelativeTimes times)
     (
         $"Dead or unknown jobs block {NumberText.Count(alert.Count, "key")} in ordered queue '{what}'.",
         "Other keys run normally. A blocking job is retained until it is requeued, cancelled or deleted.",
-        ShellCommand.Of(space, "job requeue --failed", ("--queue", what)) + Spread(alert));
+        ShellCommand.Of(space, "job requeue --blocking", ("--queue", what)) + Spread(alert));
 
     private static (string Text, string Unaffected, string Command) OfOthers(Alert alert) =>
         ($"There are {NumberText.Count(alert.Count)} more alerts of this kind.", "", alert.Key.Name == ScheduleLate

@@ -44,7 +44,7 @@ internal static class AlertKinds
     /// <summary>A dead or unknown job blocks the later jobs of its fairness key in an ordered queue.</summary>
     /// <remarks>
     /// Fix the cause and requeue the job, which then runs first. To skip it, run <c>schedctl job cancel ID</c>.
-    /// <c>schedctl queue keys NAME</c> shows the keys that have waiting jobs.
+    /// <c>schedctl job list --blocking</c> lists the blocking jobs.
     /// </remarks>
     public const string KeyBlocked = "KEY_BLOCKED";
 
@@ -150,7 +150,7 @@ internal static class AlertKinds
         new(QueueStuck, AlertSeverity.Critical, AlertSubject.Queue),
         new(QueueFlooded, AlertSeverity.Warning, AlertSubject.Queue),
         new(QueuePaused, AlertSeverity.Info, AlertSubject.Queue),
-        new(KeyBlocked, AlertSeverity.Warning, AlertSubject.Queue) { HasFailedJobs = true },
+        new(KeyBlocked, AlertSeverity.Warning, AlertSubject.Queue),
         new(JobsFailing, AlertSeverity.Warning, AlertSubject.JobType) { HasFailedJobs = true },
         new(NoHandler, AlertSeverity.Warning, AlertSubject.JobType),
         new(PoisonJob, AlertSeverity.Warning, AlertSubject.JobType),

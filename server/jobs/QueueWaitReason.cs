@@ -59,7 +59,7 @@ internal readonly record struct QueueWaitReason(string space, string name, Relat
             + "including its retries.",
         BlockReason.KeyBlocked =>
             $"Key '{key}' is blocked by a dead or unknown job. Requeue or cancel that job. To find it: "
-            + ShellCommand.Of(space, "job list --failed", ("--queue", name), ("--key", key)),
+            + ShellCommand.Of(space, "job list --blocking", ("--queue", name), ("--key", key)),
         _ => null,
     };
 

@@ -45,7 +45,10 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         if (isForced)
         {
             await DeleteSchedulesAsync();
-            await EndJobsAsync();
+            await CancelAsync(
+                new JobFilter { Queue = queue, States = { JobState.Scheduled, JobState.Ready, JobState.Leased } });
+            await CancelAsync(
+                new JobFilter { Queue = queue, States = { JobState.Dead, JobState.Unknown }, Blocking = true });
         }
 
         var applied = await node.Runtime.ProposeAsync(caller, NewCommand(isForced));
@@ -155,19 +158,12 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         return [.. revisions.Where(static revision => revision.Seq > 0).Select(static revision => revision.Id)];
     }
 
-    private async Task EndJobsAsync()
+    private async Task CancelAsync(JobFilter filter)
     {
         var since = node.Time.GetTimestamp();
         var (number, of, left) = Look();
-        if (left.Jobs > 0 && FindChange() is null)
+        if ((filter.Blocking ? left.BlockingJobs : left.Jobs - left.BlockingJobs) > 0 && FindChange() is null)
         {
-            var filter = new JobFilter { Queue = queue };
-            filter.States.Add([JobState.Scheduled, JobState.Ready, JobState.Leased]);
-            if (left.BlockingJobs > 0)
-            {
-                filter.States.Add([JobState.Dead, JobState.Unknown]);
-            }
-
             var states = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
             var start = new StartBulkOperation(
                 space, $"delete-{number}-{of}-{node.Host.AppliedIndex}",

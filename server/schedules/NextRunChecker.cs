@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Engine;
 using Sched.Leader;
 using Sched.Server.Jobs;
@@ -93,6 +94,14 @@ internal sealed class NextRunChecker(
             return Paused(
                 $"Queue {_queue.Name}", _queue.Note,
                 ShellCommand.For(_queue.Name, schedule.Namespace, "queue resume"));
+        }
+
+        var key = schedule.Spec.Job.Key;
+        if (node.Host.Read(engine => engine.Queues.IsKeyBlocked(view.Queue, Encoding.UTF8.GetBytes(key))))
+        {
+            return No(
+                $"A dead or unknown job blocks key '{key}' in ordered queue {_queue.Name}.",
+                ShellCommand.Of(schedule.Namespace, "job list --blocking", ("--queue", _queue.Name), ("--key", key)));
         }
 
         if (_queue.Ready == 0 || Spike().Of(_queue.Ready) is not { } time

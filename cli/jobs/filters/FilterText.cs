@@ -21,6 +21,7 @@ internal static class FilterText
             filter.Prefetched ? "prefetched" : "",
             noun,
             filter.WithoutFailed ? "that have not failed" : "",
+            filter.Blocking ? "that block a key" : "",
             filter.MaybeDuplicated ? "that may have run twice" : "",
             Named("of batch", filter.Batch),
             Named("with an ID like", filter.IdPrefix is { } id ? $"{id}..." : null),

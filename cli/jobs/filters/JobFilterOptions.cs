@@ -17,6 +17,11 @@ internal sealed class JobFilterOptions
         Description = "Leave out the jobs that --failed selects, such as scheduled jobs that wait for a retry.",
     };
 
+    private readonly Option<bool> _blocking = new("--blocking")
+    {
+        Description = "Dead and unknown jobs that block their key in an ordered queue.",
+    };
+
     private readonly Option<bool> _running = new("--running") { Description = "Leased jobs that are not prefetched." };
 
     private readonly Option<bool> _prefetched = new("--prefetched")
@@ -89,8 +94,8 @@ internal sealed class JobFilterOptions
 
     private Option[] All =>
     [
-        _failed, _withoutFailed, _finished, _live, _states, _running, _prefetched, _queue, _type, _key, _labels,
-        _schedule, _batch, _worker, _since, _until, _text, _error, _payload, _repeated, _id, _part,
+        _failed, _withoutFailed, _blocking, _finished, _live, _states, _running, _prefetched, _queue, _type, _key,
+        _labels, _schedule, _batch, _worker, _since, _until, _text, _error, _payload, _repeated, _id, _part,
     ];
 
     public void AddTo(Command command) => command.AddOptions(All);
@@ -106,7 +111,8 @@ internal sealed class JobFilterOptions
     {
         var filter = new JobFilter
         {
-            Failed = parsed.GetValue(_failed),
+            Failed = parsed.GetValue(_failed) || parsed.GetValue(_blocking),
+            Blocking = parsed.GetValue(_blocking),
             WithoutFailed = parsed.GetValue(_withoutFailed),
             Running = parsed.GetValue(_running),
             Prefetched = parsed.GetValue(_prefetched),

@@ -88,6 +88,12 @@ public sealed class QueueQueries
     /// <summary>Which queue setting blocks the ready runs of a fairness key from being leased.</summary>
     public BlockedRun HoldOfKey(in KeyView key) => _ready.HoldOfKey(_queues[key.Queue], key.Number);
 
+    /// <summary>Whether a dead or unknown run blocks its key in an ordered queue.</summary>
+    public bool IsBlocking(long seq) => _ready.IsBlocking(seq);
+
+    /// <summary>Whether a dead or unknown run blocks this fairness key.</summary>
+    public bool IsKeyBlocked(uint queue, ReadOnlySpan<byte> name) => _ready.IsKeyBlocked(_queues[queue], name);
+
     /// <summary>Lists the fairness keys of a namespace that have ready runs.</summary>
     /// <param name="space">The namespace.</param>
     /// <param name="from">The position to start at; 0 for the first page.</param>

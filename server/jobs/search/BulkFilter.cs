@@ -17,7 +17,7 @@ internal static class BulkFilter
             throw ApiErrors.InvalidField("filter", "it is empty. Specify at least a queue or a state.").ToException();
         }
 
-        filter.Failed |= kind == BulkKind.Requeue;
+        filter.Failed |= kind == BulkKind.Requeue || filter.Blocking;
         JobState[] states = [.. filter.States.Distinct().Order()];
         var labels = filter.Labels.OrderBy(static label => label.Key, StringComparer.Ordinal).ToArray();
         filter.States.Clear();

@@ -60,6 +60,9 @@ internal sealed class JobCondition
     /// <summary>Whether running and prefetched jobs must be told apart: see <see cref="IsOfLease"/>.</summary>
     public bool NeedsPrefetchState => _filter.Running || _filter.Prefetched;
 
+    /// <summary>Whether only jobs that block their key match. <see cref="Matches"/> does not check this.</summary>
+    public bool IsOfBlocking => _filter.Blocking;
+
     /// <summary>The only state in which unfinished jobs match; null if there are several, or none.</summary>
     public RunState? OnlyLiveState =>
         int.IsPow2(States & LiveStates) ? (RunState)int.Log2(States & LiveStates) : null;
@@ -73,7 +76,8 @@ internal sealed class JobCondition
     public bool IsOfQueueOnly => !HasTime && !NeedsError && _filter.Type.Length == 0 && !_filter.WithoutCommands
         && _filter.Key.Length == 0 && !(NeedsPrefetchState && (NeedsFailure || IsWithoutFailed))
         && Schedule.Length == 0 && _filter.Labels.Count == 0 && _payload.Length == 0 && !_filter.MaybeDuplicated
-        && IdPrefix.Length == 0 && Batch is null && Worker.Length == 0 && _filter.IdOrKeyContains.Length == 0;
+        && IdPrefix.Length == 0 && Batch is null && Worker.Length == 0 && _filter.IdOrKeyContains.Length == 0
+        && !IsOfBlocking;
 
     public bool HasLive => States == 0 || (States & LiveStates) != 0;
 
@@ -123,6 +127,7 @@ internal sealed class JobCondition
         var asked = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
         var allowed = filter.Running || filter.Prefetched ? 1 << (int)RunState.Leased : LiveStates | EndedStates;
         allowed &= filter.Failed ? LiveStates | DeadStates | Expired : allowed;
+        allowed &= filter.Blocking ? DeadStates : allowed;
         allowed &= filter.WithoutFailed ? ~(DeadStates | Expired) : allowed;
         if ((filter.Failed || asked == Expired) && !HasExpired(space, queue, engine))
         {

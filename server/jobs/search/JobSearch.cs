@@ -85,6 +85,11 @@ internal sealed class JobSearch
             found.RemoveAll(job => !_condition.IsOfLease(PrefetchedJobs.Contains(_node, job.Run)));
         }
 
+        if (_condition.IsOfBlocking)
+        {
+            _node.Host.Locked(engine => found.RemoveAll(job => !engine.Queues.IsBlocking(job.Job.Seq)));
+        }
+
         return _condition.Worker.Length == 0 ? found : await OfWorkerAsync(found);
     }
 

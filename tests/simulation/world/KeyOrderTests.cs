@@ -63,6 +63,75 @@ public sealed class KeyOrderTests
             Assert.Equal(0, (await QueueAsync(script)).BlockedKeys);
         });
 
+    [Theory]
+    [InlineData("requeue", JobState.Succeeded)]
+    [InlineData("cancel", JobState.Cancelled)]
+    [InlineData("delete queue", JobState.Cancelled)]
+    public void An_operation_on_blocking_jobs_leaves_other_dead_jobs_alone(string operation, JobState expected) =>
+        Simulator.World.Play(async script =>
+        {
+            var (client, isBroken) = (script.Client, true);
+            using var stop = new CancellationTokenSource();
+            var working = new JobWorker(
+                script.WorkerOptions,
+                (_, _) => ValueTask.FromResult(isBroken ? JobResult.Fail("closed") : JobResult.Success()))
+                .RunAsync(stop.Token);
+            await FailAsync(QueueOrdering.Continue, "stale", "acme");
+            await FailAsync(QueueOrdering.Block, "keyless", key: null);
+            await FailAsync(QueueOrdering.Block, "head", "acme");
+            var blocking = new JobFilter { Queue = "default", Blocking = true };
+            Assert.Equal(1, (await client.CountAsync(blocking)).Total);
+
+            isBroken = false;
+            await (operation switch
+            {
+                "requeue" => client.BulkOperations.RequeueAsync(blocking),
+                "cancel" => client.BulkOperations.CancelAsync(blocking),
+                _ => DeleteQueueAsync(),
+            });
+            await script.WaitAsync(3 * Second);
+
+            Assert.Equal(
+                (JobState.Dead, JobState.Dead, expected),
+                (await StateAsync("stale"), await StateAsync("keyless"), await StateAsync("head")));
+
+            async Task FailAsync(QueueOrdering ordering, string id, string? key)
+            {
+                await script.WaitAsync(Second);
+                await PutAsync(client, ordering);
+                await client.SubmitAsync(new JobRequest { Id = id, Type = "t", Key = key });
+                await script.WaitAsync(3 * Second);
+            }
+
+            async Task DeleteQueueAsync()
+            {
+                stop.Cancel();
+                await working;
+                await new V1.QueueService.QueueServiceClient(client.Invoker)
+                    .DeleteQueueAsync(new() { Name = "default", Force = true });
+            }
+
+            async Task<JobState> StateAsync(string id) => (await client.GetAsync(id)).State;
+        });
+
+    [Theory]
+    [InlineData("acme", false)]
+    [InlineData("other", true)]
+    public void A_schedule_will_not_run_while_its_key_is_blocked(string key, bool willRun) =>
+        Simulator.World.Play(async script =>
+        {
+            await RunAsync(script, QueueOrdering.Block);
+            await script.Client.Schedules.PutAsync(new ScheduleRequest
+            {
+                Name = "s",
+                Times = new ScheduleTimes { Every = ["1h"] },
+                Job = new JobRequest { Type = "t", Key = key },
+            });
+            await script.WaitAsync(Second);
+
+            Assert.Equal(willRun, (await script.Client.Schedules.CheckAsync("s")).WillRun);
+        });
+
     [Fact]
     public void With_continue_a_dead_job_does_not_block_its_key() => Simulator.World.Play(async script =>
         Assert.Equal("abc", string.Concat(await RunAsync(script, QueueOrdering.Continue))));

@@ -36,6 +36,9 @@ public sealed record JobFilter
     /// <summary>Only jobs whose <see cref="JobInfo.IsPrefetched"/> is true. Default: false, all jobs.</summary>
     public bool Prefetched { get; init; }
 
+    /// <summary>Only failed jobs that block their key in an ordered queue. Default: false, all jobs.</summary>
+    public bool Blocking { get; init; }
+
     /// <summary>
     /// Jobs that finished, or last failed, at or after this time. Excludes unfinished jobs that have not failed.
     /// Default: all retained jobs.

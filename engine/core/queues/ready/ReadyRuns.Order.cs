@@ -19,6 +19,14 @@ internal sealed partial class ReadyRuns
         !ticket.IsPlain && _orders.Count > 0 && queues[ticket.Queue].Ordering != KeyOrdering.None
         && KeyNumberOf(ticket.Seq) != 0 && !_heads.TryGet(ticket.Seq, out _);
 
+    /// <inheritdoc cref="QueueQueries.IsBlocking"/>
+    public bool IsBlocking(long seq) => TryFindHead(seq, out var slot) && _orders.Peek(slot).IsBlocked;
+
+    /// <inheritdoc cref="QueueQueries.IsKeyBlocked"/>
+    public bool IsKeyBlocked(QueueState queue, ReadOnlySpan<byte> name) =>
+        TryFindKey(queue, JobIds.KeyNumberOf(entry.HashKey, queue.Number, name), out var key)
+        && PeekOrder(key.Number).IsBlocked;
+
     /// <summary>Whether a run would block its key by finishing in this state.</summary>
     public bool WouldBlock(long seq, RunState state) =>
         state is RunState.Dead or RunState.Unknown && TryFindHead(seq, out var slot) && _orders.Peek(slot).HasStarted
