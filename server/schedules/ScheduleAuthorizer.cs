@@ -71,8 +71,12 @@ internal sealed class ScheduleAuthorizer(Replica node)
             : await ValidateAsync(caller, space, name, runs: false);
 
     /// <summary>Whether a schedule is visible to the caller.</summary>
-    public bool Sees(Caller caller, string space, in JobRecord revision) => !caller.IsOwnOnly
-        || caller.Owns(JobBody.Read(revision.Spec.Body).Owner)
+    public bool Sees(Caller caller, string space, in JobRecord revision) =>
+        !caller.IsOwnOnly || Owns(caller, space, in revision);
+
+    /// <summary>Whether the caller created the schedule or owns its set.</summary>
+    public bool Owns(Caller caller, string space, in JobRecord revision) =>
+        caller.Owns(JobBody.Read(revision.Spec.Body).Owner)
         || (V1.ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span)
             .Labels.TryGetValue(SetLabel, out var set) && OwnsSet(caller, space, set));
 

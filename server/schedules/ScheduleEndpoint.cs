@@ -1,6 +1,7 @@
 using System.Text;
 using Grpc.Core;
 using Sched.Engine;
+using Sched.Leader;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
 using Sched.V1;
@@ -38,8 +39,12 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             ThrowIf(FieldValidator.Name("name", request.Name));
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            ThrowIf(await _guard.ValidateAsync(Caller.Of(context), space, request.Name, runs: false));
+            var caller = Caller.Of(context);
+            ThrowIf(await _guard.ValidateAsync(caller, space, request.Name, runs: false));
             var (view, revision, queue) = await _lookup.FindAsync(space, request.Name);
+
+            // An owner may put the schedule back, and would erase a payload that it had not received.
+            caller.SeesContents |= !StaleRead.IsEnough && _guard.Owns(caller, space, in revision);
             var messages = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs);
             var schedule = messages.Of(view, in revision, queue);
             schedule.Running.Add(await _lookup.ListRunsAsync(view));
@@ -69,6 +74,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var from = RequestDefaults.Place(request.PageToken);
             var caller = Caller.Of(context);
             var query = new ScheduleQuery(request) { Sees = revision => _guard.Sees(caller, space, in revision) };
+            caller.SeesContents |= !StaleRead.IsEnough && caller.IsOwnOnly;
 
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);

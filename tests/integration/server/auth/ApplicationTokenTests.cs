@@ -98,6 +98,25 @@ public sealed class ApplicationTokenTests(AuthCluster cluster) : IClassFixture<A
             Assert.Equal(reason, (await Assert.ThrowsAsync<SchedException>(() => call)).Reason);
     }
 
+    [Fact]
+    public async Task An_application_reads_the_payload_of_its_own_schedule_so_that_an_update_keeps_it()
+    {
+        var token = await cluster.TokenAsync("payload-owner", V1.Role.App);
+        using var reader = cluster.Connect(await cluster.TokenAsync("payload-reader", V1.Role.Read));
+        foreach (var node in cluster.Nodes.Nodes)
+        {
+            using var owner = cluster.Connect(token, node: node);
+            var job = new JobRequest { Type = "t", Payload = "kept"u8.ToArray() };
+            await owner.Schedules.PutAsync(new() { Name = "own", Times = new() { Manual = true }, Job = job }, Stop);
+
+            await owner.Schedules.UpdateAsync("own", static old => old with { Runbook = "changed" }, Stop);
+
+            var listed = Assert.Single(await owner.Schedules.ListAsync(cancellationToken: Stop).ToListAsync(Stop));
+            Assert.Equal("kept"u8, listed.Request.Job.Payload.Span);
+            Assert.True((await reader.Schedules.GetAsync("own", Stop)).Request.Job.Payload.IsEmpty);
+        }
+    }
+
     [Job(Queue = "greetings")]
     private sealed record Greeting(string Name);
 
