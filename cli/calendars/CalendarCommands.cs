@@ -60,7 +60,8 @@ internal static class CalendarCommands
             .. before.Dates.Count == 0 && after.Dates.Count > 0 ? ["--remove"] : (string[])[],
             .. before.Dates.SequenceEqual(after.Dates) ? [] : dates,
         ];
-        context.Printer.Hint($"To undo the change of calendar '{before.Name}': {context.CommandLine(space, words)}");
+        context.Environment.Error.WriteLine(
+            PlainText.Line($"To undo the change of calendar '{before.Name}': {context.CommandLine(space, words)}"));
     }
 
     public static string ChangeOf(PutCalendarResponse response) =>

@@ -43,15 +43,16 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
                 .Append(start)
                 .Except(each.All("EXDATE").SelectMany(DatesOf))
                 .Except(each["RECURRENCE-ID"] is null ? replaced[each["UID"]?.Value] : [])
-                .SelectMany(first => Enumerable.Range(0, length).Select(first.AddDays))
-                .Where(static day => day >= FirstDay));
+                .SelectMany(first => Enumerable.Range(0, length).Select(first.AddDays)));
         }
 
+        var early = days.RemoveAll(static day => day < FirstDay);
         var recurring = events.Count(static each => each["RRULE"] is not null);
         Summary = $"Read {NumberText.Count(events.Count, "event")}."
             + (recurring > 0 ? $" Expanded {recurring} recurring from {firstYear} through {lastYear}." : "")
-            + (all.Count > events.Count ? $" Ignored {all.Count - events.Count} cancelled." : "");
-        return days;
+            + (all.Count > events.Count ? $" Ignored {all.Count - events.Count} cancelled." : "")
+            + (early > 0 ? $" Ignored {NumberText.Count(early, "day")} before 1970." : "");
+        return days.Count > 0 ? days : throw new UsageException($"it contains no days. {Summary}");
     }
 
     private static List<Event> EventsOf(string text)

@@ -80,12 +80,12 @@ internal sealed class PutCalendarCommand
             throw new UsageException("Use either --add or --remove, with the dates in --date or --from-ics.");
         }
 
-        var before = await FindAsync(context, mustExist: adds || removes, stop);
-        var calendar = before.Clone();
+        var known = await FindAsync(context, mustExist: adds || removes, stop);
+        var calendar = known?.Clone() ?? new CalendarSpec { Name = parsed.GetValue(_name)! };
         if (days is not null)
         {
-            var known = DaysOf(calendar.Dates);
-            string[] dates = [.. RangesOf(adds ? known.Union(days) : removes ? known.Except(days) : days)];
+            var old = DaysOf(calendar.Dates);
+            string[] dates = [.. RangesOf(adds ? old.Union(days) : removes ? old.Except(days) : days)];
             calendar.Dates.Clear();
             calendar.Dates.Add(dates);
         }
@@ -99,13 +99,15 @@ internal sealed class PutCalendarCommand
         calendar.Description = parsed.GetValue(_description) ?? calendar.Description;
         var response = await CalendarCommands.PutAsync(context, context.RequestedNamespace, calendar, isDryRun, stop);
         Print(context.Printer, calendar, response, isDryRun);
-        if (!isDryRun && response is { Created: false, Unchanged: false })
+
+        // The response cannot decide this: after a lost response, the retry reports an unchanged calendar.
+        if (!isDryRun && known is not null && !known.Equals(calendar))
         {
-            CalendarCommands.PrintUndo(context, context.Namespace, before, calendar);
+            CalendarCommands.PrintUndo(context, context.Namespace, known, calendar);
         }
     }
 
-    private async Task<CalendarSpec> FindAsync(CommandContext context, bool mustExist, CancellationToken stop)
+    private async Task<CalendarSpec?> FindAsync(CommandContext context, bool mustExist, CancellationToken stop)
     {
         var name = context.Parsed.GetValue(_name)!;
         try
@@ -114,7 +116,7 @@ internal sealed class PutCalendarCommand
         }
         catch (SchedException error) when (error.Reason == ErrorReasons.CalendarNotFound && !mustExist)
         {
-            return new CalendarSpec { Name = name };
+            return null;
         }
     }
 

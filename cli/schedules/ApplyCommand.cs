@@ -97,7 +97,6 @@ internal sealed class ApplyCommand
         }
 
         Print(context.Printer, rows, isDryRun);
-        rows.ForEach(static row => row.PrintUndo?.Invoke());
         foreach (var space in rows.GroupBy(static row => row.Namespace))
         {
             ChangeRange.PrintUndo(context, space.Key, space.Select(static row => row.Result));
@@ -110,12 +109,7 @@ internal sealed class ApplyCommand
         CommandContext context, Manifest manifest, IReadOnlyList<string> missing, bool isDryRun, CancellationToken stop)
     {
         var put = new ScheduleSetGuard(context, context.Parsed.GetValue(_takeOver));
-        var rows = new List<Row>();
-        foreach (var calendar in manifest.Calendars)
-        {
-            rows.Add(await PutCalendarAsync(context, put, manifest, calendar, missing, isDryRun, stop));
-        }
-
+        var rows = await PutCalendarsAsync(context, put, manifest, missing, isDryRun, stop);
         var absent = rows.Where(row => isDryRun && row.Change == "created")
             .Select(static row => (row.Namespace, (string?)row.Result.Name)).ToHashSet();
         foreach (var space in manifest.Schedules.GroupBy(static schedule => schedule.Namespace))
@@ -136,33 +130,36 @@ internal sealed class ApplyCommand
         return rows;
     }
 
-    private static async Task<Row> PutCalendarAsync(
-        CommandContext context, ScheduleSetGuard guard, Manifest manifest, ManifestCalendar calendar,
-        IReadOnlyList<string> missing, bool isDryRun, CancellationToken stop)
+    // Checks all calendars before it writes any, because the file's schedules depend on them.
+    private static async Task<List<Row>> PutCalendarsAsync(
+        CommandContext context, ScheduleSetGuard guard, Manifest manifest, IReadOnlyList<string> missing, bool isDryRun,
+        CancellationToken stop)
     {
-        var (_, space, spec) = calendar;
-        var preview = missing.Contains(space)
-            ? new V1.PutCalendarResponse { Created = true }
-            : await CalendarCommands.PutAsync(context, space, spec, isDryRun: true, stop);
-        var row = new Row(space, CalendarCommands.ChangeOf(preview), new() { Name = spec.Name }) { IsCalendar = true };
-        if (preview is { Created: false, Unchanged: false })
+        var (rows, replaced) = (new List<Row>(), new Dictionary<ManifestCalendar, V1.CalendarSpec>());
+        foreach (var calendar in manifest.Calendars)
         {
-            if (await guard.CheckCalendarAsync(manifest, calendar, stop) is { } error)
+            var (_, space, spec) = calendar;
+            var preview = missing.Contains(space)
+                ? new V1.PutCalendarResponse { Created = true }
+                : await CalendarCommands.PutAsync(context, space, spec, isDryRun: true, stop);
+            rows.Add(new(space, CalendarCommands.ChangeOf(preview), new() { Name = spec.Name }) { IsCalendar = true });
+            if (preview is { Created: false, Unchanged: false })
             {
-                return row with { Change = "rejected", Result = row.Result with { Error = error } };
+                await guard.CheckCalendarAsync(manifest, calendar, stop);
+                replaced[calendar] = (await CalendarCommands.GetAsync(context, space, spec.Name, stop)).Spec;
             }
-
-            var before = (await CalendarCommands.GetAsync(context, space, spec.Name, stop)).Spec;
-            row = isDryRun ? row
-                : row with { PrintUndo = () => CalendarCommands.PrintUndo(context, space, before, spec) };
         }
 
-        if (!isDryRun)
+        foreach (var calendar in isDryRun ? [] : manifest.Calendars)
         {
-            await CalendarCommands.PutAsync(context, space, spec, isDryRun: false, stop);
+            await CalendarCommands.PutAsync(context, calendar.Namespace, calendar.Spec, isDryRun: false, stop);
+            if (replaced.TryGetValue(calendar, out var before))
+            {
+                CalendarCommands.PrintUndo(context, calendar.Namespace, before, calendar.Spec);
+            }
         }
 
-        return row;
+        return rows;
     }
 
     private static async Task<IEnumerable<Row>> PruneAsync(
@@ -240,9 +237,6 @@ internal sealed class ApplyCommand
     private sealed record Row(string Namespace, string Change, ScheduleResult Result)
     {
         public bool IsCalendar { get; init; }
-
-        /// <summary>Prints the command that reverts a changed calendar; null for other rows.</summary>
-        public Action? PrintUndo { get; init; }
 
         public SchedException? Error => Result.Error;
     }

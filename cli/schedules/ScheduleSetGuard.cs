@@ -49,11 +49,10 @@ internal sealed class ScheduleSetGuard(CommandContext context, bool takesOver)
     }
 
     /// <summary>
-    /// Returns an error if changing a calendar would affect a schedule of another set, because that set's file may have
-    /// its own copy of the calendar. A file without schedules may change any calendar.
+    /// Rejects the change of a calendar that a schedule of another set uses, because that set's file may have its own
+    /// copy of the calendar. A file without schedules may change any calendar.
     /// </summary>
-    public async Task<SchedException?> CheckCalendarAsync(
-        Manifest manifest, ManifestCalendar calendar, CancellationToken stop)
+    public async Task CheckCalendarAsync(Manifest manifest, ManifestCalendar calendar, CancellationToken stop)
     {
         var sets = manifest.Schedules.Select(static each => SetOf(each.Request)).ToHashSet();
         var name = calendar.Spec.Name;
@@ -63,10 +62,13 @@ internal sealed class ScheduleSetGuard(CommandContext context, bool takesOver)
                 each => each.Request.Times.Calendar == name && !each.IsBackfill && !sets.Contains(SetOf(each.Request)),
                 stop)
             .AsTask());
-        return other is null ? null : new SchedException(
-            ErrorCode.FailedPrecondition, OwnedByOtherSet,
-            $"Schedule '{other.Name}' uses calendar '{name}' and is not in this file's set. Move the calendar to a "
-            + "file of its own, or add --take-over to change it.");
+        if (other is not null)
+        {
+            throw new SchedException(
+                ErrorCode.FailedPrecondition, OwnedByOtherSet,
+                $"Schedule '{other.Name}' uses calendar '{name}' and is not in this file's set. Move the calendar to a "
+                + "file of its own, or add --take-over to change it.");
+        }
     }
 
     // Returns an error if the file says 'paused' but the existing schedule is active. An update never pauses a

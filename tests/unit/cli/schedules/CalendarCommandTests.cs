@@ -53,6 +53,7 @@ public sealed class CalendarCommandTests
     [InlineData("DTSTART:20261224|RECURRENCE-ID;range=THISANDFUTURE:20261224")]
     [InlineData("DTSTART:19001225|RRULE:FREQ=YEARLY;INTERVAL=10")]
     [InlineData("DTSTART;TZID=Nowhere:20261225T000000|RRULE:FREQ=YEARLY;UNTIL=20271224T230000Z")]
+    [InlineData("DTSTART:19691225")]
     [InlineData("SUMMARY:No start")]
     [InlineData("<html>")]
     public void An_event_that_is_not_a_set_of_days_is_rejected(string lines) =>
@@ -91,14 +92,17 @@ public sealed class CalendarCommandTests
     [Theory]
     [InlineData("--date 2030-01-01 --date 2030-02-01/2030-02-03", "apply -f -")]
     [InlineData("--date 2030-01-01", "calendar put c --date 2031-01-01 --description e")]
-    [InlineData("", "apply -f -")]
+    [InlineData("", "apply -f - -o json")]
     public async Task The_printed_command_undoes_the_change_of_a_calendar(string options, string change)
     {
         await RunAsync($"calendar put c --weekend FRI --description d {options}".Trim());
         var before = _store.Calendars["c"].Clone();
+        var terminal = new Terminal { Input = Manifest };
+        terminal.Cluster.Serve = _store.Serve;
 
-        var undo = (await RunAsync(change, Manifest)).Split("schedctl calendar put ")[1].Split('\n')[0];
+        Assert.Equal(0, await terminal.RunAsync(change));
 
+        var undo = terminal.Error.Split("schedctl calendar put ")[1].Split('\n')[0];
         Assert.NotEqual(before, _store.Calendars["c"]);
         await RunAsync($"calendar put {undo}");
         Assert.Equal(before, _store.Calendars["c"]);
