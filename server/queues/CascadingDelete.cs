@@ -22,7 +22,8 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
     private const int SchedulesPerCommand = 1_000;
     private const int PlacesPerStep = 1_000;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+    // The time for a whole request. Clients abandon a node after 5 s.
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Counts jobs, schedules and workers. Rejects the request if any of them block the deletion.</summary>
@@ -44,11 +45,12 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         await CheckAsync(isForced);
         if (isForced)
         {
-            await DeleteSchedulesAsync();
+            var since = node.Time.GetTimestamp();
+            await DeleteSchedulesAsync(since);
             await CancelAsync(
-                new JobFilter { Queue = queue, States = { JobState.Scheduled, JobState.Ready, JobState.Leased } });
+                new() { Queue = queue, States = { JobState.Scheduled, JobState.Ready, JobState.Leased } }, since);
             await CancelAsync(
-                new JobFilter { Queue = queue, States = { JobState.Dead, JobState.Unknown }, Blocking = true });
+                new() { Queue = queue, States = { JobState.Dead, JobState.Unknown }, Blocking = true }, since);
         }
 
         var applied = await node.Runtime.ProposeAsync(caller, NewCommand(isForced));
@@ -123,9 +125,8 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
             EndsBatches = isForced,
         };
 
-    private async Task DeleteSchedulesAsync()
+    private async Task DeleteSchedulesAsync(long since)
     {
-        var since = node.Time.GetTimestamp();
         while (node.Time.GetElapsedTime(since) < Timeout
             && await FindSchedulesAsync(SchedulesPerCommand) is { Length: > 0 } names)
         {
@@ -158,9 +159,8 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         return [.. revisions.Where(static revision => revision.Seq > 0).Select(static revision => revision.Id)];
     }
 
-    private async Task CancelAsync(JobFilter filter)
+    private async Task CancelAsync(JobFilter filter, long since)
     {
-        var since = node.Time.GetTimestamp();
         var (number, of, left) = Look();
         if ((filter.Blocking ? left.BlockingJobs : left.Jobs - left.BlockingJobs) > 0 && FindChange() is null)
         {
