@@ -38,6 +38,7 @@ internal static class BulkFilter
         JobState[] waiting = [JobState.Scheduled, JobState.Ready];
         JobState[] states = kind switch
         {
+            BulkKind.Move when filter.Blocking => [],
             BulkKind.Requeue => [.. waiting, JobState.Dead, JobState.Unknown],
             BulkKind.Cancel when filter.States.Count == 0 && !filter.Failed => [.. waiting, JobState.Leased],
             BulkKind.Cancel => [.. waiting, JobState.Leased, JobState.Dead, JobState.Unknown],

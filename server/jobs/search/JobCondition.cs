@@ -164,9 +164,10 @@ internal sealed class JobCondition
             return ApiErrors.InvalidField("filter", "it has a condition that this version of schedd does not support.");
         }
 
-        if (filter is { Failed: true, WithoutFailed: true })
+        if (filter.WithoutFailed && (filter.Failed || filter.Blocking))
         {
-            return ApiErrors.InvalidField("filter.without_failed", "it contradicts filter.failed. Remove one.");
+            return ApiErrors.InvalidField(
+                "filter.without_failed", "it contradicts filter.failed and filter.blocking. Remove it.");
         }
 
         if (filter is { Running: true, Prefetched: true })
