@@ -29,11 +29,13 @@ public sealed class ScheduleForm
         (Present, Fields) = (present, fields);
         var before = RecurrenceText.Of(present.Times);
         var when = RecurrenceForm.Read(fields, before, today);
+
+        // Options that the form shows are not removed: their submitted values are rejected, next to their fields.
         var kept = when == before ? present
             : (present with { Times = RecurrenceText.Change(present.Times, when) }).WithoutUnusedOptions();
         var (times, job, rules) = (kept.Times, kept.Job, kept.Policy);
         var calendar = fields.Text("calendar", times.Calendar ?? "");
-        var policy = fields.Choice("non_business_day", PolicyOf(times));
+        var policy = fields.Choice("non_business_day", PolicyOf(present.Times));
         Result = present with
         {
             Name = IsNew ? fields.Text("name", "") : present.Name,
@@ -44,7 +46,7 @@ public sealed class ScheduleForm
                 Exclude = fields.Read("except", times.Exclude, static dates => string.Join(", ", dates), ReadDates),
                 Calendar = calendar,
                 NonBusinessDay = policy == NonBusinessDayPolicy.Skip && calendar.Length == 0 ? null
-                    : policy != PolicyOf(times) ? policy
+                    : policy != PolicyOf(present.Times) ? policy
                     : calendar.Length == 0 ? null
                     : times.NonBusinessDay,
             },

@@ -16,7 +16,7 @@ public sealed class ScheduleSwitchTests
     [Theory]
     [InlineData("delay 5m")]
     [InlineData("manual")]
-    public async Task The_options_that_no_longer_apply_are_removed(string when)
+    public async Task Hidden_options_that_no_longer_apply_are_removed_and_visible_ones_are_rejected(string when)
     {
         await using var node = await VirtualTimeDashboard.StartAsync();
         var times = new ScheduleTimes
@@ -42,10 +42,15 @@ public sealed class ScheduleSwitchTests
         await node.Client.Schedules.PutAsync(
             new ScheduleRequest { Name = "s", Times = times, Policy = policy, Job = new JobRequest { Type = "t" } },
             Stop);
+        (string, string)[] form =
+        [
+            ("do", "save"), ("often", "pattern"), ("when", when), ("type", "t"), ("time_zone", "UTC"),
+            ("late", when == "manual" ? "" : "1h30m"), ("missed", "Latest"), ("overlap", "Skip"),
+        ];
 
-        await node.PressAsync(
-            "/edit/s", ("do", "save"), ("often", "pattern"), ("when", when), ("type", "t"), ("time_zone", "UTC"),
-            ("late", when == "manual" ? "" : "1h30m"));
+        await node.PressAsync("/edit/s", [.. form, ("jitter", "1m")]);
+        Assert.Equal(policy, (await node.Client.Schedules.GetAsync("s", Stop)).Request.Policy);
+        await node.PressAsync("/edit/s", [.. form, ("jitter", "")]);
 
         var saved = (await node.Client.Schedules.GetAsync("s", Stop)).Request;
         Assert.Equal(
