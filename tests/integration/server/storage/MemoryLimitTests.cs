@@ -164,7 +164,9 @@ public sealed class MemoryLimitTests : IDisposable
     private async Task WorkAsync(TestWorker worker)
     {
         await worker.SendAsync(new WorkerMessage { Credit = new Credit { Slots = 4_000 } });
-        for (var sequence = 1L; _waiting.HasAnySet();)
+
+        // A job whose ack was lost with an earlier session has already run, and is leased again.
+        for (var sequence = 1L; sequence == 1 || _waiting.HasAnySet();)
         {
             var leases = await worker.LeasesAsync();
             var ack = new AckBlock { Sequence = sequence++ };
