@@ -100,7 +100,7 @@ clients/node/node_modules/.package-lock.json: clients/node/package-lock.json
 check: build ## Run the analyzers and verify the formatting.
 	@$(DOTNET) build $(SOLUTION) --configuration Release --artifacts-path artifacts/check --verbosity quiet \
 	  --property:RestoreLockedMode=true --property:SharedCompilationId=sched-check
-	@dotnet format whitespace . --folder --exclude artifacts --verify-no-changes
+	@dotnet format whitespace . --folder --exclude artifacts clients/node --verify-no-changes
 	@$(OUTPUT)/Bench/release/Bench --job Dry --inProcess --filter '*' --artifacts artifacts/bench \
 	  >artifacts/bench.log 2>&1 || { cat artifacts/bench.log; exit 1; }
 	@echo "Benchmarks that ran: $$(sed -n 's/^Global.*executed benchmarks: //p' artifacts/bench.log)."
@@ -212,12 +212,12 @@ packages: nuget node-client ## Write the NuGet, Python and npm packages to artif
 	@npm pack ./clients/node --ignore-scripts --silent --pack-destination artifacts/packages
 
 # The same commit gives the same bytes everywhere: no path of this machine is in the programs, and all files have the
-# commit's time.
+# commit's time. The tests run one at a time, because several of them limit how long a cluster may pause.
 dist: export CI := true
 dist: export SOURCE_DATE_EPOCH = $(shell git log -1 --format=%ct)
 dist: packages ## Build and test all release packages in artifacts/dist.
 	@deploy/packages.sh artifacts/dist
-	@$(OUTPUT)/Integration/release/Sched.Tests.Integration -trait "Category=Packages" $(TRY)
+	@$(OUTPUT)/Integration/release/Sched.Tests.Integration -trait "Category=Packages" -parallel none $(TRY)
 
 # Run the Kubernetes scenarios with the image of 'make dist', or IMAGE: SCENARIOS="lost_volume scale". Default: all.
 test-kubernetes: build
