@@ -11,7 +11,7 @@ namespace Sched.Cli.Schedules;
 internal sealed record CommandJob
 {
     public const string Type = "command";
-    public const string ContentType = "application/vnd.sched.command+json";
+    public const string ContentType = JobContentTypes.Command;
 
     private const string LikeCronKey = "like_cron";
 

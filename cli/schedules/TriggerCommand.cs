@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Unicode;
 using Sched.Cli.Jobs;
 using Sched.Cli.Workers;
 using Sched.Sdk;
@@ -61,9 +62,9 @@ internal static class TriggerCommand
         var job = (await context.CallAsync(client => client.Schedules.GetAsync(schedule, stop))).Request.Job;
         try
         {
-            return HttpJob.Is(job)
-                ? (HttpJob.Parse(job.Payload) with { Body = Encoding.UTF8.GetString(given) }).ToPayload()
-                : given;
+            return !HttpJob.Is(job) ? given
+                : !Utf8.IsValid(given) ? throw new FormatException("The body must be UTF-8 text.")
+                : (HttpJob.Parse(job.Payload) with { Body = Encoding.UTF8.GetString(given) }).ToPayload();
         }
         catch (FormatException error)
         {

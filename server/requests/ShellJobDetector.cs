@@ -10,10 +10,10 @@ namespace Sched.Server.Requests;
 internal static class ShellJobDetector
 {
     /// <summary>Marks the payload as a command. Workers check the content type, not the job type.</summary>
-    public const string ContentType = "application/vnd.sched.command+json";
+    public const string ContentType = JobContentTypes.Command;
 
     /// <summary>Marks the payload as a Job template for <c>schedctl worker kubernetes</c>.</summary>
-    public const string KubernetesContentType = "application/vnd.sched.kubernetes-job+json";
+    public const string KubernetesContentType = JobContentTypes.KubernetesJob;
 
     private const string Type = "command";
 

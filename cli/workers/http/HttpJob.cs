@@ -13,7 +13,7 @@ internal sealed record HttpJob(Uri Url, string Method, string Body)
 {
     public const string Type = "call";
     public const string Queue = "calls";
-    public const string ContentType = "application/vnd.sched.call+json";
+    public const string ContentType = JobContentTypes.HttpCall;
 
     public static bool Is(JobRequest job) => job is { Type: Type, ContentType: ContentType };
 

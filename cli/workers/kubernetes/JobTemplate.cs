@@ -15,7 +15,7 @@ internal sealed class JobTemplate
 {
     public const string Type = "kubernetes";
     public const string Queue = "kubernetes";
-    public const string ContentType = "application/vnd.sched.kubernetes-job+json";
+    public const string ContentType = JobContentTypes.KubernetesJob;
     public const string TtlKey = "ttlSecondsAfterFinished";
 
     // Together at most 52 characters, like a CronJob's name, which leaves room for the index in a pod's host name.
