@@ -1,7 +1,10 @@
 using System.Diagnostics;
+using System.Reflection;
+using System.Runtime.Loader;
 using System.Text.Json;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.Diagnostics;
 using Microsoft.CodeAnalysis.Text;
 
 namespace Sched.Tests.Mutants;
@@ -15,10 +18,11 @@ internal sealed class ProjectCompiler
     private readonly CSharpCommandLineArguments _arguments;
     private readonly Dictionary<string, SyntaxTree> _trees;
     private readonly MetadataReference[] _references;
+    private readonly ISourceGenerator[] _generators;
 
     private ProjectCompiler(CSharpCommandLineArguments arguments)
     {
-        _arguments = arguments;
+        (_arguments, _generators) = (arguments, GeneratorsOf(arguments));
         _trees = arguments.SourceFiles.ToDictionary(
             static file => file.Path, file => Parse(file.Path, File.ReadAllText(file.Path)));
         _references =
@@ -43,7 +47,7 @@ internal sealed class ProjectCompiler
         // Suppress warnings, because a mutant may leave code unused.
         var options = _arguments.CompilationOptions.WithGeneralDiagnosticOption(ReportDiagnostic.Suppress);
         var compilation = CSharpCompilation.Create(_arguments.CompilationName, trees, _references, options);
-        var driver = CSharpGeneratorDriver.Create(Generators(), parseOptions: _arguments.ParseOptions);
+        var driver = CSharpGeneratorDriver.Create(_generators, parseOptions: _arguments.ParseOptions);
         driver.RunGeneratorsAndUpdateCompilation(compilation, out var whole, out _);
         using var output = new MemoryStream();
         var emitted = whole.Emit(
@@ -61,12 +65,14 @@ internal sealed class ProjectCompiler
     private SyntaxTree Parse(string path, string text) =>
         CSharpSyntaxTree.ParseText(SourceText.From(text, System.Text.Encoding.UTF8), _arguments.ParseOptions, path);
 
-    private IEnumerable<ISourceGenerator> Generators() =>
-        from analyzer in _arguments.AnalyzerReferences
-        let path = Path.GetFullPath(analyzer.FilePath, _arguments.BaseDirectory!)
-        from generator in new Microsoft.CodeAnalysis.Diagnostics.AnalyzerFileReference(path, new Loader())
-            .GetGenerators(LanguageNames.CSharp)
-        select generator;
+    private static ISourceGenerator[] GeneratorsOf(CSharpCommandLineArguments arguments)
+    {
+        // Each reference adds its path to the loader, so all are created before any generator is loaded.
+        var loader = new Loader();
+        AnalyzerFileReference[] analyzers = [.. arguments.AnalyzerReferences.Select(analyzer =>
+            new AnalyzerFileReference(Path.GetFullPath(analyzer.FilePath, arguments.BaseDirectory!), loader))];
+        return [.. analyzers.SelectMany(static analyzer => analyzer.GetGenerators(LanguageNames.CSharp))];
+    }
 
     // Asks MSBuild for the project's compiler arguments. This runs every build step except the compiler itself, so that
     // generated files exist. A nonexistent output file is named so that MSBuild does not skip the compile target as up
@@ -96,13 +102,18 @@ internal sealed class ProjectCompiler
         ];
     }
 
-    private sealed class Loader : IAnalyzerAssemblyLoader
+    // Each project has its own context, because projects use different builds of generators with the same name.
+    private sealed class Loader : AssemblyLoadContext, IAnalyzerAssemblyLoader
     {
-        public void AddDependencyLocation(string fullPath)
-        {
-        }
+        private readonly List<string> _paths = [];
 
-        public System.Reflection.Assembly LoadFromPath(string fullPath) =>
-            System.Reflection.Assembly.LoadFrom(fullPath);
+        public Loader() => Resolving += (_, name) =>
+            _paths.Find(path => Path.GetFileNameWithoutExtension(path) == name.Name) is { } found
+                ? LoadFromAssemblyPath(found)
+                : null;
+
+        public void AddDependencyLocation(string fullPath) => _paths.Add(fullPath);
+
+        public Assembly LoadFromPath(string fullPath) => LoadFromAssemblyPath(fullPath);
     }
 }
