@@ -35,8 +35,10 @@ internal sealed class MoveRules(JobTable jobs)
 
         foreach (ref readonly var queue in entry.Queues.AsSpan())
         {
-            var isSo = jobs.QueueOf(queue.Queue).IsCountedAs(in queue, entry.ClockMs);
-            Rule.Hold("P9", isSo, $"Runs are not counted as at {entry.Index}: {queue}.");
+            var expected = jobs.QueueOf(queue.Queue);
+            Rule.Hold(
+                "P9", expected.IsCountedAs(in queue, entry.ClockMs),
+                $"Entry {entry.Index} at {entry.ClockMs} has {queue}. Expected: {expected.DescribeCounts()}.");
         }
 
         _counted.Add((entry.Index, entry.Queues));

@@ -36,4 +36,8 @@ internal sealed class QueueFacts(string name)
         && (seen.Dead == _counts[(int)RunState.Dead]
             || (seen.Dead < _counts[(int)RunState.Dead] && clockMs >= _firstExpiresMs))
         && seen.Cancelled == _counts[(int)RunState.Cancelled];
+
+    /// <summary>The expected counts, for failure messages.</summary>
+    public string DescribeCounts() => string.Join(
+        ", ", Enum.GetValues<RunState>().Except([RunState.None]).Select(state => $"{state} = {_counts[(int)state]}"));
 }

@@ -186,7 +186,7 @@ internal sealed class ChangeRules(ModelState state)
 
         if (owner is not null && owner != run.Owner)
         {
-            (run.Owner, run.HasEndedForSchedule) = (owner, false);
+            (run.Owner, run.HasEndedForSchedule, run.HasLeftSchedule) = (owner, false, false);
         }
 
         run.HasLostLease = run.State == RunState.Unknown
