@@ -146,6 +146,9 @@ internal sealed partial class World : IDisposable
         }
     }
 
+    /// <inheritdoc cref="JobTypeMonitor.Retried"/>
+    public void Retried(string run) => _types.Retried(run);
+
     /// <summary>Records the start of a client request and returns its number.</summary>
     public long Ask(string? submits, long? dueAt, string? content, bool startsOnce = false)
     {

@@ -74,6 +74,10 @@ internal sealed class WorkerActor : IJobObserver
         {
             _world.Rejected(job.ExecutionId, _process.Name);
         }
+        else if (ack == JobResultKind.Retry)
+        {
+            _world.Retried(job.ExecutionId);
+        }
     }
 
     public void OnAckRejected(JobContext job, string reason)

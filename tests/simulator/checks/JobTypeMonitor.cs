@@ -21,6 +21,12 @@ internal sealed class JobTypeMonitor(World world)
 
     private readonly Dictionary<string, int> _rejections = new(StringComparer.Ordinal);
 
+    /// <summary>
+    /// Restarts a run's count after a failed attempt. The run has reached a capable worker, and its retry is offered to
+    /// the other workers first.
+    /// </summary>
+    public void Retried(string run) => _rejections.Remove(run);
+
     /// <summary>Records that a worker rejected a run's type while another worker that supports it was idle.</summary>
     public void Rejected(string run, string worker, string idle)
     {
