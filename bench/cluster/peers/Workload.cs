@@ -41,7 +41,7 @@ internal sealed record Workload(string Id, string Title, Stage Stage, Func<Exper
                 static run => run.SubmitAsync(new Submission(Callers: 4, BatchSize: 1_000))),
             new("light", "Steady 100 jobs/s", Stage.Execution, static run => run.SteadyAsync(100)),
             new("steady", "Steady 1,000 jobs/s", Stage.Execution, static run => run.SteadyAsync(1_000)),
-            new("spike", "Drain a spike of delayed jobs due at once", Stage.Execution, static run => run.SpikeAsync()),
+            new("spike", "Drain a spike of delayed jobs due together", Stage.Execution, static run => run.SpikeAsync()),
             new("schedules", $"{few:N0} schedules every minute", Stage.Execution,
                 run => run.SchedulesAsync(few, minutes: 1)),
             new("many-schedules", $"{many:N0} schedules every minute", Stage.ColdStart,
