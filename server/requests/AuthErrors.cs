@@ -60,8 +60,8 @@ internal static class AuthErrors
 
     public static ApiError NotYourSet(string set) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
-        $"The schedules of '{set}' belong to an application with a different token. Give this application its own "
-        + "name with Sched:Name.");
+        $"The schedules of '{set}' belong to an operator, or to an application with a different token. Give this "
+        + "application its own name with Sched:Name.");
 
     public static ApiError NotYourKey(string key) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,

@@ -58,10 +58,62 @@ internal sealed class ScheduleAuthorizer(Replica node)
         for (var i = 0; i < puts.Length; i++)
         {
             faults[i] ??= await ValidateAsync(caller, space, puts[i].Schedule?.Name ?? "", runs: false)
-                ?? (puts[i].Schedule?.Labels.TryGetValue(SetLabel, out var set) == true && !OwnsSet(caller, space, set)
+                ?? (SetOf(puts[i].Schedule) is { } set && !OwnsSet(caller, space, set)
                     ? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space)
                     : null);
         }
+    }
+
+    /// <summary>
+    /// Authorizes the claim of a schedule set. An application may not make the first claim of a set that contains other
+    /// callers' schedules, such as those of a YAML file, because it would own them. The engine checks later claims.
+    /// </summary>
+    public async Task<ApiError?> ErrorOfClaimAsync(Caller caller, string space, string set, CancellationToken token)
+    {
+        if (caller.MayOperate(space))
+        {
+            return null;
+        }
+
+        await node.Runtime.BarrierAsync(token);
+        if (node.Host.Read(engine => engine.Schedules.IsSetClaimed(space, set)))
+        {
+            return null;
+        }
+
+        await foreach (var (revision, spec) in _lookup.ReadAllAsync(space))
+        {
+            if (SetOf(spec) == set && !caller.Owns(OwnerOf(in revision)))
+            {
+                return AuthErrors.NotYourSet(set);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Returns the owner to store with a put; 0 for none. An operator never becomes the owner, or saving an identical
+    /// schedule as a different operator would count as a change. An operator's edit, which has an etag and keeps the
+    /// set, keeps the owner. Any other put takes the schedule over, so that an application cannot obtain an operator's
+    /// payload by creating the name first.
+    /// </summary>
+    public async ValueTask<long> OwnerAfterAsync(Caller caller, string space, PutSchedule put)
+    {
+        if (caller.IsOwnOnly)
+        {
+            return caller.Principal.Owner;
+        }
+
+        if (put.Schedule is null || !ScheduleRequests.TryReadChange(put.Etag, out _)
+            || _lookup.Look(space, put.Schedule.Name) is not { } view)
+        {
+            return 0;
+        }
+
+        // If the schedule changes in the meantime, the engine rejects the etag.
+        var revision = await node.Readers.ReadJobAsync(view.Revision);
+        return revision.Template is not null && SetOf(in revision) == SetOf(put.Schedule) ? OwnerOf(in revision) : 0;
     }
 
     /// <summary>Authorizes listing the changes of one schedule, or of all schedules if the name is empty.</summary>
@@ -76,11 +128,17 @@ internal sealed class ScheduleAuthorizer(Replica node)
 
     /// <summary>Whether the caller created the schedule or owns its set.</summary>
     public bool Owns(Caller caller, string space, in JobRecord revision) =>
-        caller.Owns(JobBody.Read(revision.Spec.Body).Owner)
-        || (V1.ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span)
-            .Labels.TryGetValue(SetLabel, out var set) && OwnsSet(caller, space, set));
+        caller.Owns(OwnerOf(in revision)) || (SetOf(in revision) is { } set && OwnsSet(caller, space, set));
 
     /// <summary>Whether the schedule set is owned by the caller, identified by token name.</summary>
     public bool OwnsSet(Caller caller, string space, string set) =>
         caller.Owns(node.Host.Read(engine => engine.Schedules.OwnerOfSet(space, set)));
+
+    /// <summary>The application that a revision belongs to; 0 for none.</summary>
+    public static long OwnerOf(in JobRecord revision) => JobBody.Read(revision.Spec.Body).Owner;
+
+    private static string? SetOf(in JobRecord revision) =>
+        SetOf(V1.ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span));
+
+    private static string? SetOf(V1.ScheduleSpec? schedule) => schedule?.Labels.GetValueOrDefault(SetLabel);
 }

@@ -144,7 +144,7 @@ internal sealed partial class ScheduleEndpoint
 
         var spec = _history.SpecOf(wanted.Record);
         spec.Paused = newest.Change is { Kind: ScheduleChangeKind.Delete, WasPaused: true };
-        return RevertPlan.Of(new PutSchedule { Schedule = spec });
+        return RevertPlan.Of(new PutSchedule { Schedule = spec }, ScheduleAuthorizer.OwnerOf(wanted.Record));
     }
 
     private async Task<RevertPlan> UndoAsync(string space, ChangeToUndo change, bool isOvertaken)
@@ -175,7 +175,9 @@ internal sealed partial class ScheduleEndpoint
         spec.Paused = isDeleted && past.Change.WasPaused;
         var isThere = present is not null && !isDeleted && await _history.IsThereAsync(past, present);
         var etag = ScheduleRequests.EtagOf(isThere ? present!.Revision : past.Record.Seq);
-        return RevertPlan.Of(new PutSchedule { Schedule = spec, Etag = isDeleted ? ScheduleRequests.NoEtag : etag });
+        return RevertPlan.Of(
+            new PutSchedule { Schedule = spec, Etag = isDeleted ? ScheduleRequests.NoEtag : etag },
+            ScheduleAuthorizer.OwnerOf(past.Before));
     }
 
     private async Task<ScheduleResult[]> GoBackAsync(string space, List<RevertPlan> ways, ServerCallContext context)
@@ -206,7 +208,7 @@ internal sealed partial class ScheduleEndpoint
         {
             var request = new PutSchedulesRequest { Namespace = space };
             request.Schedules.Add(puts.Select(i => ways[i].Put));
-            Take(puts, await PutAsync(request, context));
+            Take(puts, await PutAsync(request, context, [.. puts.Select(i => ways[i].Owner)]));
         }
 
         foreach (var change in new[] { ScheduleChange.Delete, ScheduleChange.Pause, ScheduleChange.Resume })

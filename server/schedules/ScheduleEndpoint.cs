@@ -73,8 +73,14 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var pageSize = RequestDefaults.PageSize(request.PageSize);
             var from = RequestDefaults.Place(request.PageToken);
             var caller = Caller.Of(context);
-            var query = new ScheduleQuery(request) { Sees = revision => _guard.Sees(caller, space, in revision) };
-            caller.SeesContents |= !StaleRead.IsEnough && caller.IsOwnOnly;
+            var query = new ScheduleQuery(request)
+            {
+                Sees = revision => _guard.Sees(caller, space, in revision),
+                SeesContents = revision => caller.MayOperate(space) || _guard.Owns(caller, space, in revision),
+            };
+
+            // A page can mix the caller's own schedules with others, so the query redacts them one by one.
+            caller.SeesContents = !StaleRead.IsEnough;
 
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
@@ -114,10 +120,11 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var space = RequestDefaults.Namespace(request.Namespace);
             ThrowIf(FieldValidator.Name("set", request.Set) ?? FieldValidator.Name("build", request.Build));
             var caller = Caller.Of(context);
+            ThrowIf(await _guard.ErrorOfClaimAsync(caller, space, request.Set, context.CancellationToken));
             var applied = await node.Runtime.ProposeAsync(
                 caller.Text, new ClaimScheduleSet(space, request.Set, request.Build)
                 {
-                    Owner = caller.Principal.May(Role.Operate, space) ? 0 : caller.Principal.Owner,
+                    Owner = caller.KeyOwnerIn(space),
                     Process = request.Process,
                     IsGoodbye = request.Stopping,
                     Remember = [.. request.State],
@@ -130,7 +137,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             };
         });
 
-    private async Task<ChangeSchedulesResponse> PutAsync(PutSchedulesRequest request, ServerCallContext context)
+    /// <param name="owners">If the request restores earlier revisions, their owners.</param>
+    private async Task<ChangeSchedulesResponse> PutAsync(
+        PutSchedulesRequest request, ServerCallContext context, long[]? owners = null)
     {
         var (space, caller) = (RequestDefaults.Namespace(request.Namespace), Caller.Of(context));
         RequestDefaults.CheckBlock("schedules", request.Schedules.Count);
@@ -141,7 +150,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         var intervalMsMin = node.Host.Read(engine => engine.Namespaces.ScheduleIntervalMs(space));
         var calendarOf = CalendarsOf(space);
         var requests = new ScheduleRequests(epoch, space, node.Zones, caller, intervalMsMin, calendarOf);
-        var specs = await ReadAsync(requests, puts, faults, context);
+        var specs = await ReadAsync(requests, space, puts, owners, faults, context);
         var results = faults.Select(static error => new ScheduleResult { Error = error?.ToItem() }).ToArray();
 
         string NameOf(int i) => request.Schedules[i].Schedule.Name;
@@ -245,14 +254,16 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     }
 
     private async Task<Dictionary<int, Engine.ScheduleSpec>> ReadAsync(
-        ScheduleRequests requests, PutSchedule[] puts, ApiError?[] faults, ServerCallContext context)
+        ScheduleRequests requests, string space, PutSchedule[] puts, long[]? owners, ApiError?[] faults,
+        ServerCallContext context)
     {
         var specs = new Dictionary<int, Engine.ScheduleSpec>();
         for (var i = 0; i < puts.Length; i++)
         {
             var (place, spec) = (i, default(Engine.ScheduleSpec));
+            var owner = owners?[i] ?? await _guard.OwnerAfterAsync(Caller.Of(context), space, puts[i]);
             faults[i] ??= await AskCalendarAsync(
-                context, () => requests.Read(puts[place], $"schedules[{place}]", out spec));
+                context, () => requests.Read(puts[place], $"schedules[{place}]", out spec, owner));
             if (faults[i] is null)
             {
                 specs.Add(i, spec);

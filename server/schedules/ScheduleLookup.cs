@@ -1,5 +1,6 @@
 using System.Text;
 using Sched.Engine;
+using Sched.Server.Auth;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
 using Sched.V1;
@@ -32,15 +33,17 @@ internal sealed class ScheduleLookup(Replica node)
     public bool AdmitsQueue(string space, string queue) => node.Host.Read(
         engine => engine.Namespaces.TryGet(space, out var number) && engine.Queues.Admits(number, queue));
 
-    /// <summary>Reads the stored records and definitions of all schedules of all namespaces.</summary>
-    public async IAsyncEnumerable<(JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync()
+    /// <summary>Reads the stored records and definitions of all schedules.</summary>
+    /// <param name="space">Null for all namespaces.</param>
+    public async IAsyncEnumerable<(JobRecord Revision, ScheduleSpec Spec)> ReadAllAsync(string? space = null)
     {
         var place = 0;
         do
         {
             var views = new List<ScheduleView>();
-            place = node.Host.Read(
-                engine => engine.Schedules.List(null, ScheduleFilter.All, place, ReadTogetherMax, views));
+            place = node.Host.Read(engine => engine.Schedules.List(
+                space is null ? null : RequestDefaults.NumberOf(engine, space), ScheduleFilter.All, place,
+                ReadTogetherMax, views));
             foreach (var revision in await node.Readers.ReadJobsAsync([.. views.Select(static view => view.Revision)]))
             {
                 // If the schedule was modified in the meantime, its old record may be gone.
@@ -186,6 +189,11 @@ internal sealed class ScheduleLookup(Replica node)
             schedule.Running.Add(await ListRunsAsync(views[i]));
             schedule.Next.Add(messages.ArmedOf(views[i]));
             await AddErrorsAsync(schedule, views[i], countMax: 1);
+            if (!query.SeesContents(revisions[i]))
+            {
+                Redactor.Hide(schedule);
+            }
+
             schedules.Add(schedule);
         }
 

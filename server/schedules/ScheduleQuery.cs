@@ -34,6 +34,9 @@ internal sealed class ScheduleQuery
     /// <summary>Whether a schedule is visible to the caller.</summary>
     public required Func<JobRecord, bool> Sees { get; init; }
 
+    /// <summary>Whether the caller may read a schedule's payload.</summary>
+    public required Func<JobRecord, bool> SeesContents { get; init; }
+
     /// <summary>Whether the filter depends on the job type.</summary>
     public bool HasTypes => _type.Length > 0 || _excludedTypes.Count > 0;
 

@@ -29,12 +29,7 @@ internal sealed class ScheduleRequests(
     private const long HourMs = 3_600_000;
     private const long YearMs = 365 * 24 * HourMs;
 
-    private readonly JobRequests _jobs = new(epochUnixMs, caller, space)
-    {
-        // Record an owner only for restricted callers. Otherwise, saving an identical schedule as a different operator
-        // would count as a change.
-        Owner = caller.IsOwnOnly ? caller.Principal.Owner : 0,
-    };
+    private readonly JobRequests _jobs = new(epochUnixMs, caller, space);
     private readonly ScheduleTimesValidator _times = new(space, zones, intervalMsMin, calendarOf ?? (static _ => null));
 
     /// <summary>The queue names, indexed by <see cref="NewJob.Queue"/>.</summary>
@@ -59,7 +54,8 @@ internal sealed class ScheduleRequests(
     /// <summary>
     /// Validates one schedule. If there is no error, <paramref name="spec"/> is the schedule to propose.
     /// </summary>
-    public ApiError? Read(PutSchedule put, string field, out EngineSpec spec)
+    /// <param name="owner">See <see cref="ScheduleAuthorizer.OwnerAfterAsync"/>.</param>
+    public ApiError? Read(PutSchedule put, string field, out EngineSpec spec, long owner = 0)
     {
         spec = default;
         if (put.Schedule is not { } schedule)
@@ -82,7 +78,7 @@ internal sealed class ScheduleRequests(
             | RulesError($"{field}.policy", schedule.Policy)
             | UnusedOptionValidator.ErrorOf(field, schedule)
             | _times.ErrorOf($"{field}.times", schedule)
-            | JobError($"{field}.job", schedule.Job, schedule.Times?.TimeZone ?? "", out spec);
+            | JobError($"{field}.job", schedule.Job, schedule.Times?.TimeZone ?? "", owner, out spec);
         if (error is null)
         {
             spec = spec with
@@ -163,13 +159,14 @@ internal sealed class ScheduleRequests(
         long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out change)
         && change > 0;
 
-    private static bool TryReadEtag(string etag, out long revision)
+    /// <summary>Parses an etag as the expected revision: 0 if it is empty, and -1 for <see cref="NoEtag"/>.</summary>
+    public static bool TryReadEtag(string etag, out long revision)
     {
         revision = etag == NoEtag ? -1 : 0;
         return etag.Length == 0 || etag == NoEtag || TryReadChange(etag, out revision);
     }
 
-    private ApiError? JobError(string field, V1.JobSpec? job, string zone, out EngineSpec spec)
+    private ApiError? JobError(string field, V1.JobSpec? job, string zone, long owner, out EngineSpec spec)
     {
         spec = default;
         if (job is { Id.Length: > 0 } or { WhenCase: not V1.JobSpec.WhenOneofCase.None } or { Unique: not null })
@@ -177,7 +174,7 @@ internal sealed class ScheduleRequests(
             return ApiErrors.InvalidField(field, "each run has its own ID, due time and unique key. Omit them.");
         }
 
-        var error = _jobs.Read(job, field, out var read, zone == "UTC" ? "" : zone);
+        var error = _jobs.Read(job, field, out var read, zone == "UTC" ? "" : zone, owner);
         spec = new EngineSpec { Job = read };
         return error;
     }

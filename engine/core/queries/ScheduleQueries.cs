@@ -157,6 +157,9 @@ public sealed class ScheduleQueries
     public long RetriesEndMs(long seq, RunPolicy rules) =>
         rules.HasDefaultRetries ? _runs.NextSkippedMs(seq) : long.MaxValue;
 
+    /// <summary>Whether an application declares the schedule set in code. False for the set of a YAML file.</summary>
+    public bool IsSetClaimed(string space, string set) => _builds.Contains(space, set);
+
     /// <summary>Returns the ID of the caller that owns a schedule set, or 0 if the set has no owner.</summary>
     public long OwnerOfSet(string space, string set) => _builds.OwnerOf(space, set);
 

@@ -11,6 +11,9 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
 
     private readonly SortedDictionary<string, Set> _sets = new(StringComparer.Ordinal);
 
+    /// <summary>Whether an application has claimed the schedule set, with or without becoming its owner.</summary>
+    public bool Contains(string space, string set) => _sets.ContainsKey($"{space}/{set}");
+
     /// <summary>The owner of a schedule set; 0 if it has none.</summary>
     public long OwnerOf(string space, string set) => _sets.GetValueOrDefault($"{space}/{set}").Owner;
 
