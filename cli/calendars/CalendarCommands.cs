@@ -13,6 +13,8 @@ internal static class CalendarCommands
         new("DESCRIPTION", MayBeCut: true),
     ];
 
+    private static readonly Column[] ChangeColumns = [new("SCHEDULE"), new("OCCURRENCE"), new("BEFORE"), new("AFTER")];
+
     public static Command New(GlobalOptions globals, CliEnvironment environment)
     {
         var name = new Argument<string>("name") { Description = "The calendar's name." };
@@ -45,9 +47,11 @@ internal static class CalendarCommands
             context.Schedules.GetCalendarAsync(new() { Namespace = space, Name = name }, cancellationToken: stop));
 
     public static Task<PutCalendarResponse> PutAsync(
-        CommandContext context, string space, CalendarSpec calendar, bool isDryRun, CancellationToken stop) =>
+        CommandContext context, string space, CalendarSpec calendar, string etag, bool isDryRun,
+        CancellationToken stop) =>
         context.CallAsync(context.Schedules.PutCalendarAsync(
-            new() { Namespace = space, Calendar = calendar, ValidateOnly = isDryRun }, cancellationToken: stop));
+            new() { Namespace = space, Calendar = calendar, Etag = etag, ValidateOnly = isDryRun },
+            cancellationToken: stop));
 
     /// <summary>Prints the command that reverts a change. The cluster keeps no revisions of calendars.</summary>
     public static void PrintUndo(CommandContext context, string space, CalendarSpec before, CalendarSpec after)
@@ -62,6 +66,26 @@ internal static class CalendarCommands
         ];
         context.Environment.Error.WriteLine(
             PlainText.Line($"To undo the change of calendar '{before.Name}': {context.CommandLine(space, words)}"));
+    }
+
+    /// <summary>Prints the occurrences that a dry run would move or skip.</summary>
+    public static void PrintChanges(Printer printer, string name, PutCalendarResponse response)
+    {
+        if (response.Changes.Count > 0)
+        {
+            printer.Gap();
+            printer.Rows(ChangeColumns, response.Changes.Select(static change => new[]
+            {
+                change.Schedule,
+                TimeText.Show(change.ScheduledFireTime.ToDateTimeOffset()),
+                change.Before is null ? "skipped" : TimeText.Show(change.Before.ToDateTimeOffset()),
+                change.After is null ? "skipped" : TimeText.Show(change.After.ToDateTimeOffset()),
+            }));
+        }
+
+        printer.Hint(response.IsPartial
+            ? $"Calendar '{name}': more occurrences may change than are listed."
+            : $"Calendar '{name}': {NumberText.Count(response.Changes.Count, "change")} in the next two years.");
     }
 
     public static string ChangeOf(PutCalendarResponse response) =>

@@ -32,7 +32,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
 
         // An event with a RECURRENCE-ID replaces or cancels one instance of the event with the same UID.
         var replaced = all.Where(static each => each["RECURRENCE-ID"] is not null)
-            .ToLookup(static each => each["UID"]?.Value, static each => DateOf(each["RECURRENCE-ID"]!));
+            .ToLookup(static each => each["UID"]?.Value, static each => each["RECURRENCE-ID"]!);
         var days = new List<DateOnly>();
         foreach (var each in events)
         {
@@ -42,7 +42,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
                 .Concat(each.All("RDATE").SelectMany(DatesOf))
                 .Append(start)
                 .Except(each.All("EXDATE").SelectMany(DatesOf))
-                .Except(each["RECURRENCE-ID"] is null ? replaced[each["UID"]?.Value] : [])
+                .Except(each["RECURRENCE-ID"] is null ? replaced[each["UID"]?.Value].Select(DateOf) : [])
                 .SelectMany(first => Enumerable.Range(0, length).Select(first.AddDays)));
         }
 

@@ -11,8 +11,7 @@ namespace Sched.Cli.Calendars;
 internal sealed class PutCalendarCommand
 {
     private const int YearsDefault = 5;
-
-    private static readonly Column[] ChangeColumns = [new("SCHEDULE"), new("OCCURRENCE"), new("BEFORE"), new("AFTER")];
+    private const int AttemptsMax = 10;
 
     private readonly Argument<string> _name = new("name") { Description = "The calendar's name." };
 
@@ -74,14 +73,32 @@ internal sealed class PutCalendarCommand
     private async Task RunAsync(CommandContext context, CancellationToken stop)
     {
         var (parsed, days) = (context.Parsed, ReadDays(context));
-        var (adds, removes, isDryRun) = (parsed.GetValue(_add), parsed.GetValue(_remove), parsed.GetValue(_dryRun));
+        var (adds, removes) = (parsed.GetValue(_add), parsed.GetValue(_remove));
         if ((adds && removes) || ((adds || removes) && days is null))
         {
             throw new UsageException("Use either --add or --remove, with the dates in --date or --from-ics.");
         }
 
-        var known = await FindAsync(context, mustExist: adds || removes, stop);
-        var calendar = known?.Clone() ?? new CalendarSpec { Name = parsed.GetValue(_name)! };
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await PutAsync(context, await FindAsync(context, mustExist: adds || removes, stop), days, stop);
+                return;
+            }
+            catch (SchedException error) when (error.Reason == ErrorReasons.EtagMismatch && attempt < AttemptsMax)
+            {
+                // Another caller changed the calendar first. Reread it and retry.
+            }
+        }
+    }
+
+    private async Task PutAsync(
+        CommandContext context, CalendarInfo? known, List<DateOnly>? days, CancellationToken stop)
+    {
+        var parsed = context.Parsed;
+        var (adds, removes, isDryRun) = (parsed.GetValue(_add), parsed.GetValue(_remove), parsed.GetValue(_dryRun));
+        var calendar = known?.Spec.Clone() ?? new CalendarSpec { Name = parsed.GetValue(_name)! };
         if (days is not null)
         {
             var old = DaysOf(calendar.Dates);
@@ -97,22 +114,23 @@ internal sealed class PutCalendarCommand
         }
 
         calendar.Description = parsed.GetValue(_description) ?? calendar.Description;
-        var response = await CalendarCommands.PutAsync(context, context.RequestedNamespace, calendar, isDryRun, stop);
+        var response = await CalendarCommands.PutAsync(
+            context, context.RequestedNamespace, calendar, known?.Etag ?? ScheduleRequest.NoEtag, isDryRun, stop);
         Print(context.Printer, calendar, response, isDryRun);
 
         // The response cannot decide this: after a lost response, the retry reports an unchanged calendar.
-        if (!isDryRun && known is not null && !known.Equals(calendar))
+        if (!isDryRun && known is not null && !known.Spec.Equals(calendar))
         {
-            CalendarCommands.PrintUndo(context, context.Namespace, known, calendar);
+            CalendarCommands.PrintUndo(context, context.Namespace, known.Spec, calendar);
         }
     }
 
-    private async Task<CalendarSpec?> FindAsync(CommandContext context, bool mustExist, CancellationToken stop)
+    private async Task<CalendarInfo?> FindAsync(CommandContext context, bool mustExist, CancellationToken stop)
     {
         var name = context.Parsed.GetValue(_name)!;
         try
         {
-            return (await CalendarCommands.GetAsync(context, context.RequestedNamespace, name, stop)).Spec;
+            return await CalendarCommands.GetAsync(context, context.RequestedNamespace, name, stop);
         }
         catch (SchedException error) when (error.Reason == ErrorReasons.CalendarNotFound && !mustExist)
         {
@@ -181,25 +199,9 @@ internal sealed class PutCalendarCommand
             ("calendar", calendar.Name),
             (isDryRun ? "would be" : "result", CalendarCommands.ChangeOf(response)),
             ("days", NumberText.Count(DaysOf(calendar.Dates).Distinct().Count())));
-        if (!isDryRun || printer.IsJson)
+        if (isDryRun && !printer.IsJson)
         {
-            return;
+            CalendarCommands.PrintChanges(printer, calendar.Name, response);
         }
-
-        if (response.Changes.Count > 0)
-        {
-            printer.Gap();
-            printer.Rows(ChangeColumns, response.Changes.Select(static change => new[]
-            {
-                change.Schedule,
-                TimeText.Show(change.ScheduledFireTime.ToDateTimeOffset()),
-                change.Before is null ? "skipped" : TimeText.Show(change.Before.ToDateTimeOffset()),
-                change.After is null ? "skipped" : TimeText.Show(change.After.ToDateTimeOffset()),
-            }));
-        }
-
-        printer.Hint(response.IsPartial
-            ? "More occurrences may change than are listed."
-            : $"{NumberText.Count(response.Changes.Count, "change")} in the next two years.");
     }
 }

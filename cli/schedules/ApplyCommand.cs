@@ -141,8 +141,8 @@ internal sealed class ApplyCommand
             var (_, space, spec) = calendar;
             var preview = missing.Contains(space)
                 ? new V1.PutCalendarResponse { Created = true }
-                : await CalendarCommands.PutAsync(context, space, spec, isDryRun: true, stop);
-            rows.Add(new(space, CalendarCommands.ChangeOf(preview), new() { Name = spec.Name }) { IsCalendar = true });
+                : await CalendarCommands.PutAsync(context, space, spec, etag: "", isDryRun: true, stop);
+            rows.Add(new(space, CalendarCommands.ChangeOf(preview), new() { Name = spec.Name }) { Preview = preview });
             if (preview is { Created: false, Unchanged: false })
             {
                 await guard.CheckCalendarAsync(manifest, calendar, stop);
@@ -152,7 +152,8 @@ internal sealed class ApplyCommand
 
         foreach (var calendar in isDryRun ? [] : manifest.Calendars)
         {
-            await CalendarCommands.PutAsync(context, calendar.Namespace, calendar.Spec, isDryRun: false, stop);
+            await CalendarCommands.PutAsync(
+                context, calendar.Namespace, calendar.Spec, etag: "", isDryRun: false, stop);
             if (replaced.TryGetValue(calendar, out var before))
             {
                 CalendarCommands.PrintUndo(context, calendar.Namespace, before, calendar.Spec);
@@ -216,6 +217,11 @@ internal sealed class ApplyCommand
                     row.IsCalendar ? $"calendar {row.Result.Name}" : row.Result.Name,
                     row.Error is { } error ? ErrorReport.Of(error).ToString() : row.Change,
                 }));
+            foreach (var row in rows.Where(row => isDryRun && row.Preview is { Created: false, Unchanged: false }))
+            {
+                CalendarCommands.PrintChanges(printer, row.Result.Name, row.Preview!);
+            }
+
             return;
         }
 
@@ -236,7 +242,10 @@ internal sealed class ApplyCommand
 
     private sealed record Row(string Namespace, string Change, ScheduleResult Result)
     {
-        public bool IsCalendar { get; init; }
+        /// <summary>For a calendar, the result of its dry run.</summary>
+        public V1.PutCalendarResponse? Preview { get; init; }
+
+        public bool IsCalendar => Preview is not null;
 
         public SchedException? Error => Result.Error;
     }

@@ -8,6 +8,9 @@ public sealed record PutCalendar(string Namespace, string Name, ReadOnlyMemory<b
 {
     /// <summary>The last listed date, in days since 1970-01-01; 0 if the calendar has only a weekend.</summary>
     public int LastDay { get; init; }
+
+    /// <summary>The expected <see cref="CalendarView.Revision"/>: 0 for any, and -1 for a new calendar.</summary>
+    public long Revision { get; init; }
 }
 
 /// <summary>Deletes a calendar that no schedule uses.</summary>

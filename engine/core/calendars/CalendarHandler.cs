@@ -34,8 +34,8 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
     public ResultCode Admit(PutCalendar put) =>
         !queues.TryFindNamespace(put.Namespace, out _) ? ResultCode.NamespaceNotFound
         : !CommandBounds.Hold(put) ? ResultCode.OutOfBounds
-        : Calendars.Find(put.Namespace, put.Name) is { } known
-            ? known.Data.Span.SequenceEqual(put.Data.Span) ? ResultCode.Duplicate : ResultCode.Done
+        : Calendars.Find(put.Namespace, put.Name) is { } known ? AdmitChange(put, known)
+        : put.Revision > 0 ? ResultCode.RevisionConflict
         : Calendars.Count < Limits.CalendarsMax && OfNamespace(put.Namespace).Length < Limits.CalendarsPerNamespace
             ? ResultCode.Done
         : ResultCode.TooManyCalendars;
@@ -67,6 +67,12 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
 
         return !IsUnfinished;
     }
+
+    // The content is compared first, so that a retry after a lost response succeeds.
+    private static ResultCode AdmitChange(PutCalendar put, CalendarView known) =>
+        known.Data.Span.SequenceEqual(put.Data.Span) ? ResultCode.Duplicate
+        : put.Revision == 0 || put.Revision == known.Revision ? ResultCode.Done
+        : ResultCode.RevisionConflict;
 
     private CalendarView[] OfNamespace(string space) => [.. Calendars.All.Where(each => each.Namespace == space)];
 

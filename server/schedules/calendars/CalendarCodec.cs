@@ -64,6 +64,7 @@ internal static class CalendarCodec
                 : DateTime.UnixEpoch.AddDays(calendar.LastDay).ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
             ChangedAt = Times.ToTimestamp(epochUnixMs, calendar.ChangedMs),
             ScheduleCount = schedules,
+            Etag = ScheduleRequests.EtagOf(calendar.Revision),
         };
     }
 

@@ -16,7 +16,11 @@ internal sealed partial class ScheduleEndpoint
         node.Scheduler.RunAsync(async () =>
         {
             var space = RequestDefaults.Namespace(request.Namespace);
-            var put = await AskCalendarAsync(context, () => CalendarCodec.Read(space, request.Calendar));
+            ThrowIf(ScheduleRequests.TryReadEtag(request.Etag, out var revision)
+                ? null
+                : InvalidField("etag", "it is not valid. Read the calendar again and send its current etag."));
+            var put = await AskCalendarAsync(
+                context, () => CalendarCodec.Read(space, request.Calendar) with { Revision = revision });
             await node.Runtime.BarrierAsync(context.CancellationToken);
             var (known, code) = node.Host.Read(
                 engine => (engine.Calendars.Find(space, put.Name), engine.Calendars.Admit(put)));
@@ -26,7 +30,9 @@ internal sealed partial class ScheduleEndpoint
                 code = (await node.Runtime.ProposeAsync(Caller.Of(context).Text, put)).Result.Code;
             }
 
-            ThrowIf(Of(code, code == ResultCode.NamespaceNotFound ? space : put.Name));
+            ThrowIf(code == ResultCode.RevisionConflict
+                ? CalendarChanged(put.Name)
+                : Of(code, code == ResultCode.NamespaceNotFound ? space : put.Name));
             var response = new PutCalendarResponse { Created = known is null };
             response.Unchanged = code == ResultCode.Duplicate;
             if (request.ValidateOnly && known is not null && !response.Unchanged)
@@ -93,6 +99,10 @@ internal sealed partial class ScheduleEndpoint
         StatusCode.NotFound, ErrorReason.CalendarNotFound,
         $"There is no calendar '{name}' in this namespace. To see the names, run: schedctl calendar list",
         ("calendar", name));
+
+    private static ApiError CalendarChanged(string name) => new(
+        StatusCode.Aborted, ErrorReason.EtagMismatch,
+        $"Calendar '{name}' was changed since you read it. Read it again and retry your change.", ("calendar", name));
 
     // Returns a lookup that compiles each calendar once.
     private Func<string, BusinessCalendar?> CalendarsOf(string space)

@@ -30,9 +30,12 @@ internal sealed class CalendarRules(ModelState state)
         }
 
         var data = Convert.ToHexString(put.Data.Span);
-        var isSame = space.Calendars.TryGetValue(put.Name, out var known) && known.Data == data;
-        Expect.Code(result, isSame ? ResultCode.Duplicate : ResultCode.Done);
-        if (isSame)
+        var exists = space.Calendars.TryGetValue(put.Name, out var known);
+        var code = exists && known.Data == data ? ResultCode.Duplicate
+            : put.Revision == 0 || put.Revision == (exists ? known.Revision : -1) ? ResultCode.Done
+            : ResultCode.RevisionConflict;
+        Expect.Code(result, code);
+        if (code != ResultCode.Done)
         {
             return;
         }

@@ -43,7 +43,7 @@ internal sealed class FakeScheduleStore
         "ClaimScheduleSet" => Claim(call.Request<ClaimScheduleSetRequest>()),
         "PutCalendar" => Put(call.Request<PutCalendarRequest>()),
         "GetCalendar" => Calendars.TryGetValue(call.Request<CalendarRequest>().Name, out var calendar)
-            ? new CalendarInfo { Namespace = "default", Spec = calendar.Clone() }
+            ? new CalendarInfo { Namespace = "default", Spec = calendar.Clone(), Etag = EtagOf(calendar) }
             : throw FakeCluster.Error(StatusCode.NotFound, "CALENDAR_NOT_FOUND"),
         "PutQueue" => new PutQueueResponse(),
         "DeleteSchedules" => Change(call, Delete),
@@ -53,9 +53,16 @@ internal sealed class FakeScheduleStore
         _ => throw FakeCluster.Error(StatusCode.Unimplemented, call.Method),
     };
 
+    private static string EtagOf(CalendarSpec? calendar) => calendar?.ToString() ?? "none";
+
     private PutCalendarResponse Put(PutCalendarRequest request)
     {
         var known = Calendars.GetValueOrDefault(request.Calendar.Name);
+        if (request.Etag.Length > 0 && request.Etag != EtagOf(known))
+        {
+            throw FakeCluster.Error(StatusCode.Aborted, "ETAG_MISMATCH");
+        }
+
         if (!request.ValidateOnly)
         {
             Calendars[request.Calendar.Name] = request.Calendar;

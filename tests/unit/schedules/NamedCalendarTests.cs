@@ -154,6 +154,22 @@ public sealed class NamedCalendarTests : IDisposable
     }
 
     [Fact]
+    public void A_put_that_expects_another_revision_is_rejected_unless_it_is_a_retry()
+    {
+        using var cluster = new NearLimitEngine();
+        ResultCode Put(int bytes, long revision) =>
+            cluster.Apply(new PutCalendar("default", "c", new byte[bytes]) { Revision = revision }).Code;
+
+        Assert.Equal(ResultCode.RevisionConflict, Put(1, revision: 1));
+        Assert.Equal(ResultCode.Done, Put(1, revision: -1));
+        Assert.Equal(ResultCode.RevisionConflict, Put(2, revision: -1));
+        var read = cluster.Engine.Calendars.Find("default", "c")!.Revision;
+        Assert.Equal(ResultCode.Done, Put(2, read));
+        Assert.Equal(ResultCode.Duplicate, Put(2, read));
+        Assert.Equal(ResultCode.RevisionConflict, Put(3, read));
+    }
+
+    [Fact]
     public void Many_schedules_are_replanned_in_steps_and_none_fires_by_the_old_calendar()
     {
         const int Schedules = 6_000;

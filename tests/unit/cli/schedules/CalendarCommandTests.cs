@@ -34,6 +34,8 @@ public sealed class CalendarCommandTests
     [InlineData("DTSTART:19691225|RDATE:20260505", "260505")]
     [InlineData("DTSTART:20260101|END:VEVENT|BEGIN:VEVENT|DTSTART:20260202T100000Z|STATUS:CANCELLED", "260101")]
     [InlineData(
+        "DTSTART:20260101|END:VEVENT|BEGIN:VEVENT|UID:b|RECURRENCE-ID:20260202T100000Z|STATUS:CANCELLED", "260101")]
+    [InlineData(
         "UID:a|DTSTART:20270101|RRULE:FREQ=YEARLY|END:VEVENT|BEGIN:VEVENT|UID:a|RECURRENCE-ID:20280101"
         + "|DTSTART:20280103",
         "270101 280103")]
@@ -74,6 +76,42 @@ public sealed class CalendarCommandTests
         await RunAsync("calendar put c --date 2030-01-01");
         Assert.Equal(["2030-01-01"], _store.Calendars["c"].Dates);
         await RunAsync("calendar put typo --add --date 2030-01-01", succeeds: false);
+    }
+
+    [Fact]
+    public async Task A_date_that_is_added_concurrently_is_kept()
+    {
+        await RunAsync("calendar put c --date 2030-01-01");
+        var terminal = new Terminal();
+        terminal.Cluster.Serve = call =>
+        {
+            if (call.Method == "PutCalendar" && _store.Calendars["c"].Dates is [_] dates)
+            {
+                dates.Add("2030-02-02");
+            }
+
+            return _store.Serve(call);
+        };
+
+        Assert.Equal(0, await terminal.RunAsync("calendar put c --add --date 2030-03-03"));
+
+        Assert.Equal(["2030-01-01", "2030-02-02", "2030-03-03"], _store.Calendars["c"].Dates);
+    }
+
+    [Theory]
+    [InlineData("calendar put c --date 2030-01-01 --dry-run")]
+    [InlineData("apply -f - --dry-run")]
+    public async Task A_dry_run_lists_the_occurrences_that_move(string command)
+    {
+        await RunAsync("calendar put c");
+        var change = new V1.OccurrenceChange { Schedule = "payroll", ScheduledFireTime = new() };
+        var terminal = new Terminal { Input = Manifest };
+        terminal.Cluster.Serve = call =>
+            call.Method == "PutCalendar" ? new V1.PutCalendarResponse { Changes = { change } } : _store.Serve(call);
+
+        Assert.Equal(0, await terminal.RunAsync(command));
+
+        MessageAssert.Mentions(terminal.Out, "payroll");
     }
 
     [Fact]

@@ -316,8 +316,8 @@ public static class FormatGenerators
             },
         from name in Text from hash in Bytes from grants in Bytes from opener in Gen.Choose(-1, 300)
             select (Command)new CreateToken(name, hash, grants) { OpenedBy = opener < 0 ? null : opener },
-        from space in Text from name in Text from data in Bytes from day in Int
-            select (Command)new PutCalendar(space, name, data) { LastDay = day },
+        from space in Text from name in Text from data in Bytes from day in Int from revision in Gen.Choose(-1, 300)
+            select (Command)new PutCalendar(space, name, data) { LastDay = day, Revision = revision },
         from space in Text from name in Text select (Command)new DeleteCalendar(space, name),
         from name in Text from value in Bytes select (Command)new PutSetting(name, value),
         from name in Text from number in Long select (Command)new RevokeTokens(name, number),

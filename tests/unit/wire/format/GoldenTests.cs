@@ -103,7 +103,7 @@ public sealed class GoldenTests
         },
         { nameof(RevokeTokens), "1e 026369 03" },
         { nameof(PutSetting), "24 046d61696c 0178" },
-        { nameof(PutCalendar), "2b 0473686f70 026465 0178 a09c01" },
+        { nameof(PutCalendar), "2b 0473686f70 026465 0178 a09c01 0700000000000000" },
         { nameof(DeleteCalendar), "2c 0473686f70 026465" },
         { nameof(StepTime), "15 0504030201000000" },
         { nameof(RewindTime), "1a 0504030201000000 ac02" },

@@ -4,9 +4,9 @@ using Sched.Engine;
 namespace Sched.Wire.Format;
 
 /// <summary>
-/// Binary layouts. PutCalendar: <c>namespace | name | data | last day varint</c>. DeleteCalendar: <c>namespace |
-/// name</c>. The calendar part of a planning step: <c>revision varint | outcome of skipped 1 | n x (first ms varint |
-/// last ms varint | count varint | is lower bound 1)</c>.
+/// Binary layouts. PutCalendar: <c>namespace | name | data | last day varint | revision 8</c>. DeleteCalendar:
+/// <c>namespace | name</c>. The calendar part of a planning step: <c>revision varint | outcome of skipped 1 | n x
+/// (first ms varint | last ms varint | count varint | is lower bound 1)</c>.
 /// </summary>
 internal static class CalendarLayouts
 {
@@ -18,12 +18,14 @@ internal static class CalendarLayouts
         output.WriteString(command.Name);
         output.WriteBytes(command.Data.Span);
         output.WriteVarint32(command.LastDay);
+        output.WriteInt64(command.Revision);
     }
 
     public static PutCalendar ReadPut(ref ByteReader input) =>
         new(input.ReadString("namespace"), input.ReadString("calendar"), input.ReadBytes("data"))
         {
             LastDay = input.ReadVarint32("last day"),
+            Revision = input.ReadInt64("revision"),
         };
 
     public static void Write(IBufferWriter<byte> output, DeleteCalendar command)

@@ -19,7 +19,10 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         },
         5 when random.Next(2) == 0 => random.Next(5) == 0
             ? new DeleteCalendar(space, CalendarName())
-            : new PutCalendar(space, CalendarName(), new byte[random.Next(3)]),
+            : new PutCalendar(space, CalendarName(), new byte[random.Next(3)])
+            {
+                Revision = random.Next(4) == 0 ? random.Next(-1, 4) : 0,
+            },
         4 when random.Next(3) == 0 => ManualRun(space, queue),
         4 when random.Next(4) == 0 => new ClaimScheduleSet(space, "shop", $"{random.Next(4)}")
         {
