@@ -120,8 +120,11 @@ public sealed class ScheduleForm
         AddIf("--overlap", WordOf(rules.Overlap), WordOf(Present.Policy.Overlap));
         AddIf("--late-after", DurationFormat.Of(rules.LateAfter), DurationFormat.Of(Present.Policy.LateAfter));
         AddIf("--jitter", DurationFormat.Of(rules.Jitter), DurationFormat.Of(Present.Policy.Jitter));
-        var isCleared = options.Any(static option => option is { Item1: not "--payload", Item2: "" });
-        return isCleared || (areNewTimes && times.EveryDays is not null) ? ""
+
+        // The form edits a whole HTTP call, whereas --payload sets only its body.
+        var isInexpressible = options.Any(option =>
+            option.Item1 == "--payload" ? job.ContentType == JobContentTypes.HttpCall : option.Item2.Length == 0);
+        return isInexpressible || (areNewTimes && times.EveryDays is not null) ? ""
             : ShellCommand.For(Result.Name, space, IsNew ? "schedule put" : "schedule update", options);
 
         void AddIf(string name, string text, string before)

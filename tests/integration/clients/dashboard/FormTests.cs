@@ -32,6 +32,21 @@ public sealed class FormTests(DashboardNode node) : IClassFixture<DashboardNode>
         Assert.Contains("""<small id="in-name-is" class="bad">""", again, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("plain", "application/json", true)]
+    [InlineData("call", JobContentTypes.HttpCall, false)]
+    public async Task A_changed_payload_is_shown_as_a_command_unless_it_is_an_HTTP_call(
+        string name, string contentType, bool hasCommand)
+    {
+        var job = new JobRequest { Type = "t", ContentType = contentType, Payload = "{}"u8.ToArray() };
+        await node.Client.Schedules.PutAsync(new() { Name = name, Times = new() { Manual = true }, Job = job }, Stop);
+        var form = Fields(("often", "pattern"), ("when", "manual"), ("type", "t"), ("input", """{"body": "b"}"""));
+
+        var text = DashboardNode.TextOf(await node.ReadAsync($"/edit/{name}?do=look&{form}"));
+
+        Assert.Equal(hasCommand, text.Contains("--payload", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Saving_preserves_fields_that_the_form_does_not_show()
     {
