@@ -60,6 +60,8 @@ internal sealed class PutScheduleCommand
         HelpName = "DATE",
     };
 
+    private readonly Option<bool> _noExclude = new("--no-exclude") { Description = "Remove all excluded dates." };
+
     private readonly CalendarOptions _calendar = new();
     private readonly RetryOptions _retry = new();
     private readonly HttpJobOptions _call = new();
@@ -148,14 +150,15 @@ internal sealed class PutScheduleCommand
         _lateAfter.Aliases.Add("--grace"); // Its previous name.
         var command = new Command(name, description)
         {
-            _name, _cron, _every, _fixedDelay, _manual, _rrule, _at, _exclude, _zone, _type, _queue, _payload,
-            _overlap, _misfire, _lateAfter, _spread, _runbook, _calendar.Name, _calendar.Policy,
+            _name, _cron, _every, _fixedDelay, _manual, _rrule, _at, _exclude, _noExclude, _zone, _type, _queue,
+            _payload, _overlap, _misfire, _lateAfter, _spread, _runbook, _calendar.Name, _calendar.Policy,
         };
         command.AddOptions(_retry.All.Concat(_call.All).Append(_ping.Option).Append(_ping.NewAddress));
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             _ping.Check(parsed);
             RejectOverridden(parsed, _call.Url, _type);
+            RejectOverridden(parsed, _noExclude, _exclude);
             RejectOverridden(parsed, _fixedDelay, _cron, _every, _rrule, _at, _exclude, _ping.Option);
             RejectOverridden(parsed, _manual, _cron, _every, _fixedDelay, _rrule, _at, _exclude, _ping.Option);
             RejectOverridden(parsed, _ping.Option, [_type, _queue, .. _call.All]);
@@ -289,7 +292,9 @@ internal sealed class PutScheduleCommand
         var times = request.Times with
         {
             TimeZone = parsed.GetValue(_zone) ?? request.Times.TimeZone,
-            Exclude = parsed.GetValue(_exclude) is { Length: > 0 } dates ? dates : request.Times.Exclude,
+            Exclude = parsed.GetValue(_exclude) is { Length: > 0 } dates ? dates
+                : parsed.GetValue(_noExclude) ? []
+                : request.Times.Exclude,
         };
         var changed = request with
         {

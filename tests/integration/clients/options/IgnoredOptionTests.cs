@@ -76,6 +76,16 @@ public sealed class IgnoredOptionTests(OneNode node) : IAsyncLifetime
         Assert.Equal(new() { TimeZone = "UTC", Cron = { "@yearly" } }, (await _context.ReadScheduleAsync("s")).Times);
     }
 
+    [Fact]
+    public async Task Excluded_dates_can_be_removed_for_a_switch_to_a_fixed_delay()
+    {
+        await SchedctlAsync("schedule put s --cron @yearly --type t --exclude 2040-12-24");
+
+        await SchedctlAsync("schedule update s --fixed-delay 9h --no-exclude");
+
+        Assert.Equal(new() { TimeZone = "UTC", FixedDelay = "9h" }, (await _context.ReadScheduleAsync("s")).Times);
+    }
+
     [Theory]
     [InlineData("--manual")]
     [InlineData("--fixed-delay 9h")]
