@@ -34,6 +34,15 @@ async def test_a_missing_job_is_an_error(sched: AsyncSched, name: str) -> None:
         assert error.value.reason == "JOB_NOT_FOUND"
 
 
+async def test_a_job_in_an_ordered_queue_names_the_job_it_is_behind(sched: AsyncSched, name: str) -> None:
+    await sched.call("PUT", f"/v1/queues/{name}", {"ordering": "BLOCK"})
+    first = await sched.submit("t", queue=name, key="k")
+    second = await sched.submit("t", queue=name, key="k")
+
+    assert (await first.get()).behind is None
+    assert (await second.get()).behind == first.id
+
+
 async def test_a_timeout_ends_only_the_wait(sched: AsyncSched) -> None:
     handle = await sched.submit("t", delay="1h")
 

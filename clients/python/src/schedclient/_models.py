@@ -41,7 +41,10 @@ class Progress:
 
 @dataclass(frozen=True, slots=True)
 class JobInfo:
-    """A job at one point in time. ``raw`` has every field of the HTTP API's response."""
+    """A job at one point in time. ``raw`` has every field of the HTTP API's response.
+
+    For a ready job in an ordered queue, ``behind`` is the ID of the job that is first in line for its key.
+    """
 
     id: str
     type: str
@@ -51,6 +54,7 @@ class JobInfo:
     due_at: datetime | None
     progress: Progress | None
     error: str
+    behind: str | None
     raw: Mapping[str, Any] = field(repr=False)
 
     @property
@@ -70,6 +74,7 @@ class JobInfo:
             due_at=parse_time(job.get("due_at")),
             progress=None if progress is None else Progress(progress.get("percent", 0), progress.get("note", "")),
             error=job.get("error", ""),
+            behind=job.get("behind") or None,
             raw=job,
         )
 
