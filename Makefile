@@ -217,7 +217,7 @@ dist: export CI := true
 dist: export SOURCE_DATE_EPOCH = $(shell git log -1 --format=%ct)
 dist: packages ## Build and test all release packages in artifacts/dist.
 	@deploy/packages.sh artifacts/dist
-	@$(OUTPUT)/Integration/release/Sched.Tests.Integration -trait "Category=Packages" -parallel none $(TRY)
+	@$(OUTPUT)/Integration/release/Sched.Tests.Integration -trait "Category=Packages" -parallelMode none $(TRY)
 
 # Run the Kubernetes scenarios with the image of 'make dist', or IMAGE: SCENARIOS="lost_volume scale". Default: all.
 test-kubernetes: build

@@ -94,7 +94,7 @@ internal sealed class PutCalendarCommand
     }
 
     private async Task PutAsync(
-        CommandContext context, CalendarInfo? known, List<DateOnly>? days, CancellationToken stop)
+        CommandContext context, V1.CalendarInfo? known, List<DateOnly>? days, CancellationToken stop)
     {
         var parsed = context.Parsed;
         var (adds, removes, isDryRun) = (parsed.GetValue(_add), parsed.GetValue(_remove), parsed.GetValue(_dryRun));
@@ -125,7 +125,7 @@ internal sealed class PutCalendarCommand
         }
     }
 
-    private async Task<CalendarInfo?> FindAsync(CommandContext context, bool mustExist, CancellationToken stop)
+    private async Task<V1.CalendarInfo?> FindAsync(CommandContext context, bool mustExist, CancellationToken stop)
     {
         var name = context.Parsed.GetValue(_name)!;
         try

@@ -25,7 +25,8 @@ internal static class NamespacePreflight
         {
             try
             {
-                await CalendarCommands.PutAsync(context, calendar.Namespace, calendar.Spec, isDryRun: true, stop);
+                await CalendarCommands.PutAsync(
+                    context, calendar.Namespace, calendar.Spec, etag: "", isDryRun: true, stop);
             }
             catch (SchedException error) when (error.Reason == ErrorReasons.NamespaceNotFound)
             {

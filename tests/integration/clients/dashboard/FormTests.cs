@@ -39,8 +39,11 @@ public sealed class FormTests(DashboardNode node) : IClassFixture<DashboardNode>
         string name, string contentType, bool hasCommand)
     {
         var job = new JobRequest { Type = "t", ContentType = contentType, Payload = "{}"u8.ToArray() };
-        await node.Client.Schedules.PutAsync(new() { Name = name, Times = new() { Manual = true }, Job = job }, Stop);
-        var form = Fields(("often", "pattern"), ("when", "manual"), ("type", "t"), ("input", """{"body": "b"}"""));
+        var put = await node.Client.Schedules.PutAsync(
+            new() { Name = name, Times = new() { Manual = true }, Job = job }, Stop);
+        var form = Fields(
+            ("often", "pattern"), ("when", "manual"), ("time_zone", "UTC"), ("type", "t"), ("queue", "default"),
+            ("etag", put.Etag), ("input", """{"body": "b"}"""));
 
         var text = DashboardNode.TextOf(await node.ReadAsync($"/edit/{name}?do=look&{form}"));
 
