@@ -217,9 +217,9 @@ internal sealed partial class RunningProgram : IDisposable
     {
         if (!HasExited)
         {
-            // Kill the whole tree, because child processes may hold the output pipes open.
+            // Without a timeout, the wait would include the end of the output, which an orphan may hold open.
             _process.Kill(entireProcessTree: true);
-            _process.WaitForExit();
+            _process.WaitForExit(Timeout);
         }
 
         _process.Dispose();
