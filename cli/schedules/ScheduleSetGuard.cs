@@ -13,7 +13,7 @@ internal sealed class ScheduleSetGuard(CommandContext context, bool takesOver)
 
     /// <summary>
     /// Validates the requests, then writes the schedules using the etags read during validation, so that concurrent
-    /// changes are detected.
+    /// changes to a set are detected.
     /// </summary>
     public async Task<ScheduleResult[]> PutAsync(
         string space, ScheduleRequest[] requests, bool isDryRun, CancellationToken stop)
@@ -98,7 +98,9 @@ internal sealed class ScheduleSetGuard(CommandContext context, bool takesOver)
         var set = SetOf(there.Request);
         if (set == SetOf(request))
         {
-            return (request with { Etag = there.Etag }, result);
+            // Without a set, the schedule may be an application's. An etag would make this put an edit, after which the
+            // application could read the file's payload.
+            return (set.Length == 0 ? request : request with { Etag = there.Etag }, result);
         }
 
         var owner = set.Length > 0 ? $"belongs to set '{set}'" : "exists and belongs to no set";

@@ -45,16 +45,23 @@ internal sealed class ScheduleAuthorizer(Replica node)
         return runs ? caller.RunError(ShellJobDetector.Has(revision.Spec), space) : null;
     }
 
-    /// <summary>Authorizes each schedule in a put request, skipping schedules that already have an error.</summary>
+    /// <summary>
+    /// Authorizes each schedule in a put request, skipping schedules that already have an error. Also brings the node's
+    /// state up to date for <see cref="OwnerAfterAsync"/>.
+    /// </summary>
     public async Task CheckAsync(
         Caller caller, string space, PutSchedule[] puts, ApiError?[] faults, CancellationToken token)
     {
+        if (caller.IsOwnOnly || Array.Exists(puts, IsEdit))
+        {
+            await node.Runtime.BarrierAsync(token);
+        }
+
         if (!caller.IsOwnOnly)
         {
             return;
         }
 
-        await node.Runtime.BarrierAsync(token);
         for (var i = 0; i < puts.Length; i++)
         {
             faults[i] ??= await ValidateAsync(caller, space, puts[i].Schedule?.Name ?? "", runs: false)
@@ -96,7 +103,7 @@ internal sealed class ScheduleAuthorizer(Replica node)
     /// Returns the owner to store with a put; 0 for none. An operator never becomes the owner, or saving an identical
     /// schedule as a different operator would count as a change. An operator's edit, which has an etag and keeps the
     /// set, keeps the owner. Any other put takes the schedule over, so that an application cannot obtain an operator's
-    /// payload by creating the name first.
+    /// payload by creating the name first. The owner of the schedule's set has access either way.
     /// </summary>
     public async ValueTask<long> OwnerAfterAsync(Caller caller, string space, PutSchedule put)
     {
@@ -105,8 +112,7 @@ internal sealed class ScheduleAuthorizer(Replica node)
             return caller.Principal.Owner;
         }
 
-        if (put.Schedule is null || !ScheduleRequests.TryReadChange(put.Etag, out _)
-            || _lookup.Look(space, put.Schedule.Name) is not { } view)
+        if (!IsEdit(put) || _lookup.Look(space, put.Schedule.Name) is not { } view)
         {
             return 0;
         }
@@ -136,6 +142,9 @@ internal sealed class ScheduleAuthorizer(Replica node)
 
     /// <summary>The application that a revision belongs to; 0 for none.</summary>
     public static long OwnerOf(in JobRecord revision) => JobBody.Read(revision.Spec.Body).Owner;
+
+    private static bool IsEdit(PutSchedule put) =>
+        put.Schedule is not null && ScheduleRequests.TryReadChange(put.Etag, out _);
 
     private static string? SetOf(in JobRecord revision) =>
         SetOf(V1.ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span));

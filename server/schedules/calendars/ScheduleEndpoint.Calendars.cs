@@ -102,7 +102,8 @@ internal sealed partial class ScheduleEndpoint
 
     private static ApiError CalendarChanged(string name) => new(
         StatusCode.Aborted, ErrorReason.EtagMismatch,
-        $"Calendar '{name}' was changed since you read it. Read it again and retry your change.", ("calendar", name));
+        $"Calendar '{name}' was created, changed or deleted since you read it. Read it again and retry your change.",
+        ("calendar", name));
 
     // Returns a lookup that compiles each calendar once.
     private Func<string, BusinessCalendar?> CalendarsOf(string space)

@@ -148,6 +148,27 @@ public sealed class ImportApplyTests
         Assert.Equal("6m", Assert.Single(_store.All).Spec.Times.Every.Single());
     }
 
+    // An edit would leave the schedule with the application that created it: see ScheduleOwnerTests.
+    [Theory]
+    [InlineData("set: mine\n", true)]
+    [InlineData("", false)]
+    public async Task A_file_edits_a_schedule_of_its_set_and_replaces_one_without_a_set(string set, bool hasEtag)
+    {
+        await ApplyAsync(set + "schedules: [{name: a, every: 5m, job: {type: t}}]");
+        var terminal = new Terminal { Input = set + "schedules: [{name: a, every: 6m, job: {type: t}}]" };
+        var calls = new List<FakeCall>();
+        terminal.Cluster.Serve = call =>
+        {
+            calls.Add(call);
+            return _store.Serve(call);
+        };
+
+        Assert.Equal(0, await terminal.RunAsync("apply -f -"));
+
+        var put = calls.Last(static call => call.Method == "PutSchedules");
+        Assert.Equal(hasEtag, put.Request<V1.PutSchedulesRequest>().Schedules[0].Etag.Length > 0);
+    }
+
     [Fact]
     public async Task Each_set_in_a_multi_document_file_is_pruned()
     {
