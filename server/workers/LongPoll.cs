@@ -119,8 +119,16 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
         }
     }
 
-    private void GiveBack(DeliveredBlock block) => _ = _session!.ReleaseAsync(
-        [.. block.Runs.Select(static run => new RunRef(run.Lease.Run.Seq, run.Lease.Token))], [], isPrefetched: true);
+    // A job that was in another poll's response stays leased, because the worker may be running it.
+    private void GiveBack(DeliveredBlock block)
+    {
+        RunRef[] unsent = [.. block.Runs.Where(run => !_session!.HasStarted(run.Lease.Token))
+            .Select(static run => new RunRef(run.Lease.Run.Seq, run.Lease.Token))];
+        if (unsent.Length > 0)
+        {
+            _ = _session!.ReleaseAsync(unsent, [], isPrefetched: true);
+        }
+    }
 
     /// <summary>Detaches from the session, after waiting for jobs that were in transit when the poll ended.</summary>
     private async Task LeaveAsync(SessionConnection session, bool isForOneTake)

@@ -61,6 +61,9 @@ public sealed class SessionConnection
         }
     }
 
+    /// <summary>Whether a lease was reported as started, over this connection or an earlier one.</summary>
+    public bool HasStarted(FencingToken token) => _session.Started.Contains(token.Value);
+
     /// <summary>
     /// Submits acks. The bitmap acks runs that succeeded without a result: bit i stands for the fencing token
     /// <paramref name="first"/> + i. All other acks are passed as items.
