@@ -128,7 +128,8 @@ internal abstract partial class DurableLog
                     WakeWaiters();
                 }
 
-                Volatile.Write(ref _isApplyStarted, 0);
+                // A full fence, so that the commit index is not read before the flag is cleared.
+                Interlocked.Exchange(ref _isApplyStarted, 0);
             }
             while (HasNext && Interlocked.Exchange(ref _isApplyStarted, 1) == 0);
         }

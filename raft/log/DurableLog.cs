@@ -161,7 +161,7 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
 
     private void Mark()
     {
-        Volatile.Write(ref _isMarkPlanned, 0);
+        Interlocked.Exchange(ref _isMarkPlanned, 0);
         try
         {
             if (!_isStopping && _entries.Mark())

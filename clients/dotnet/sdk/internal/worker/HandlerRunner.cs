@@ -57,7 +57,8 @@ internal sealed partial class HandlerRunner(
     // scheduled first to start the remaining handlers.
     private Task StartSome()
     {
-        Volatile.Write(ref _isStartPlanned, 0);
+        // A full fence, so that the queue is not read before the flag is cleared.
+        Interlocked.Exchange(ref _isStartPlanned, 0);
         for (var i = 0; i < StartsPerTask && _starting.TryDequeue(out var job); i++)
         {
             if (!_starting.IsEmpty)
