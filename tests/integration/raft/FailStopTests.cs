@@ -34,10 +34,16 @@ public sealed class FailStopTests
             return failed.Task;
         };
         var checkpoint = node.Node.CheckpointAsync(TestContext.Current.CancellationToken);
-        await begun.Task;
-        await AppendPoisonAsync(node);
-        await Eventually.Holds(() => !node.Exits.IsEmpty, "the process ends");
-        failed.SetResult();
+        try
+        {
+            await Eventually.Holds(() => begun.Task.IsCompleted, "the checkpoint starts");
+            await AppendPoisonAsync(node);
+            await Eventually.Holds(() => !node.Exits.IsEmpty, "the process ends");
+        }
+        finally
+        {
+            failed.SetResult();
+        }
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => checkpoint);
         await Assert.ThrowsAsync<InvalidOperationException>(

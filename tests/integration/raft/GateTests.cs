@@ -27,10 +27,9 @@ public sealed class GateTests
         // The leader stops replicating, so another node becomes a candidate. Its vote request carries the higher term.
         var silence = new TaskCompletionSource();
         old.Hooks.Replicating = token => silence.Task.WaitAsync(token);
-        await raised.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
-
         try
         {
+            await raised.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
             Assert.NotEqual(term, old.Node.Term);
             Assert.Equal(-1, old.Node.LeaderTerm);
             await Assert.ThrowsAsync<StaleTermException>(() => StampedAsync(old, old.Node.Term));

@@ -13,11 +13,16 @@ public sealed class SharedBarrierTests
     private const int Readers = 16;
     private const long Barriers = 500_000;
 
+    // The barriers take about 10 s on two idle cores. If the spinning thread shares a core with the readers, each
+    // barrier costs a time slice instead.
+    private static readonly TimeSpan DurationMax = TimeSpan.FromSeconds(20);
+
     [Fact]
     public async Task Each_reader_gets_a_barrier_that_started_after_its_call()
     {
         using var log = new CountingLog();
         var (barrier, scheduler) = (new SharedBarrier(log), new SerialScheduler(isPumpedByPool: true));
+        using var deadline = new CancellationTokenSource(DurationMax);
 
         var outdated = await Task.WhenAll(Enumerable.Range(0, Readers).Select(_ => ReadAsync()));
 
@@ -26,7 +31,7 @@ public sealed class SharedBarrierTests
         async Task<int> ReadAsync()
         {
             var count = 0;
-            while (count == 0 && log.Begun < Barriers)
+            while (count == 0 && log.Begun < Barriers && !deadline.IsCancellationRequested)
             {
                 await scheduler.RunAsync(async () =>
                 {

@@ -110,19 +110,24 @@ public sealed class HttpWorkerTests(Programs.OneNode node) : IClassFixture<Progr
             await _http.PostAsync("/v1/jobs", $$"""{"id": "hasty-{{i}}", "type": "t", "queue": "hasty"}""");
         }
 
-        await worker;
+        await worker.WaitAsync(TimeSpan.FromMinutes(2), TestContext.Current.CancellationToken);
         Assert.Equal(Jobs, done.Distinct().Count());
         Assert.Equal(Jobs, done.Count);
 
         async Task GiveUpOftenAsync()
         {
-            using var hasty = new HttpClient { Timeout = TimeSpan.FromMilliseconds(30) };
-            while (done.Count < Jobs)
+            using var hasty = new HttpClient();
+            var poll = new Uri($"http://{node.Http}/v1/queues/hasty:poll");
+
+            // The timeout grows until a poll succeeds, so that polls are abandoned and answered at any machine speed.
+            for (var timeoutMs = 1; done.Count < Jobs;)
             {
                 try
                 {
                     using var ask = new StringContent($$"""{"session": "{{_session}}", "worker": "test"}""");
-                    using var answer = await hasty.PostAsync(new Uri($"http://{node.Http}/v1/queues/hasty:poll"), ask);
+                    using var timeout = new CancellationTokenSource(timeoutMs);
+                    using var answer = await hasty.PostAsync(poll, ask, timeout.Token);
+                    timeoutMs = 1;
                     var jobs = JsonNode.Parse(await answer.Content.ReadAsStringAsync())!["jobs"]!.AsArray();
 
                     // The response may be empty if an abandoned poll reaches the node late and supersedes this one.
@@ -136,6 +141,7 @@ public sealed class HttpWorkerTests(Programs.OneNode node) : IClassFixture<Progr
                 catch (Exception e) when (e is OperationCanceledException or HttpRequestException)
                 {
                     // Poll again with the same session.
+                    timeoutMs *= 2;
                 }
             }
         }
