@@ -1,0 +1,17 @@
+# The checks that take too long for every change. They are all in .ci/long, so they run anywhere.
+name: long
+on:
+  schedule: [{cron: "17 2 * * *"}]
+  workflow_dispatch:
+permissions: {contents: read}
+jobs:
+  run:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/setup-dotnet@v4
+        with: {global-json-file: global.json}
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo --preserve-env=PATH,DOTNET_ROOT .ci/long
