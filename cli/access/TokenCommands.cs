@@ -183,20 +183,35 @@ internal sealed class TokenCommands
             }
             else
             {
-                var count = answer.Revoked;
-                await _environment.Out.WriteLineAsync(
-                    count == 1 ? $"Revoked the token of '{name}'." : $"Revoked {count} tokens and logins of '{name}'.");
-                foreach (var made in answer.DerivedTokens)
-                {
-                    context.Printer.Hint(
-                        $"A token for {made.Name} was created with such a login, and is still valid. If the login was "
-                        + $"stolen: schedctl token revoke {ShellCommand.Quote(made.Name)} --id {made.Id}");
-                }
+                await PrintAsync(context, name, answer);
             }
 
             return ExitCodes.Ok;
         });
         return revoke;
+    }
+
+    private static async Task PrintAsync(CommandContext context, string name, RevokeTokensResponse answer)
+    {
+        await context.Environment.Out.WriteLineAsync(answer.Revoked switch
+        {
+            0 => $"'{name}' has no tokens or logins left.",
+            1 => $"Revoked the token of '{name}'.",
+            var count => $"Revoked {count} tokens and logins of '{name}'.",
+        });
+        foreach (var made in answer.DerivedTokens)
+        {
+            context.Printer.Hint(
+                $"A {(made.IsLogin ? "login" : "token")} of '{made.Name}' derives from '{name}' and is still valid. "
+                + $"If '{name}' was compromised: schedctl token revoke {ShellCommand.Quote(made.Name)} --id {made.Id}");
+        }
+
+        if (answer.DerivedSingleSignOn)
+        {
+            context.Printer.Hint(
+                $"A change to single sign-on derives from '{name}'. If '{name}' was compromised, check the issuer and "
+                + "the rules: schedctl dashboard settings");
+        }
     }
 
     private static async Task<bool> AskAsync(CommandContext context, string name, CancellationToken stop)

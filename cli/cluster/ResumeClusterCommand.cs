@@ -63,6 +63,7 @@ internal static class ResumeClusterCommand
                           Those past their start deadline expire; 'job reschedule' before resuming keeps them.
               Running:    {NumberText.Count(held.LeasedJobs, "job")}. They may run twice, or finish as UNKNOWN.
               Schedules:  each continues as after an outage, according to its misfire policy.
+              Tokens:     those that were revoked in between are valid again. Check 'schedctl token list'.
             Resume only if no majority of the old cluster is running, or all jobs will run in both.
             """;
     }

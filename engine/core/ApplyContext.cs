@@ -59,6 +59,9 @@ internal sealed class ApplyContext
     /// <summary>The caller of the command that is being applied.</summary>
     public string Caller { get; set; } = "";
 
+    /// <summary>The restrictions of the command that is being applied.</summary>
+    public Restrictions Restrictions { get; set; }
+
     /// <summary>Work units left for the current entry: see <see cref="Limits.UnitsPerEntry"/>.</summary>
     public int UnitsLeft { get; private set; }
 

@@ -39,6 +39,9 @@ public sealed partial class JobEngine
         // End all sessions, because a worker that resumed its session would be sent its old leases again, with the same
         // fencing tokens.
         _leases.EndAllSessions();
+
+        // The old cluster may have ended these logins. Unlike an API token, a login is easy to replace.
+        _tokens.RevokeLogins();
     }
 
     /// <summary>Resumes the clock from the given time. Does nothing if the cluster is not paused.</summary>

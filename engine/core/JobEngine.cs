@@ -183,7 +183,7 @@ public sealed partial class JobEngine : IDisposable
         _lookup.Prefetch(commands);
         for (var i = 0; i < commands.Length; i++)
         {
-            _entry.Caller = header.Callers?[i] ?? "";
+            (_entry.Caller, _entry.Restrictions) = (header.Callers?[i] ?? "", commands[i].Restrictions);
 
             // Expand the command's lease blocks into rows again, because an earlier command in this log entry may have
             // leased more runs.
@@ -270,6 +270,11 @@ public sealed partial class JobEngine : IDisposable
         if (IsPaused && command is OpenSession or StepTime or RewindTime)
         {
             return Result.Of(ResultCode.ClusterPaused);
+        }
+
+        if (command.Restrictions.Token != 0 && !_tokens.Contains(command.Restrictions.Token))
+        {
+            return Result.Of(ResultCode.TokenRevoked);
         }
 
         return command switch

@@ -35,6 +35,7 @@ internal sealed partial class AlertEndpoint
             var target = request.Channel ?? new NotificationChannel();
             ThrowIf(FieldValidator.Name("channel.name", target.Name) ?? ErrorOf(target));
             await node.Runtime.BarrierAsync(context.CancellationToken);
+            var replaces = _targets.HashOf(target.Name);
             ThrowIf(ErrorOf(Caller.Of(context), target) ?? (Find(target.Name) is { } former
                 ? ErrorOf(Caller.Of(context), former)
                 : null));
@@ -44,7 +45,7 @@ internal sealed partial class AlertEndpoint
                 ? InvalidField("channel", "there are too many channels. Remove one with: schedctl notify remove.")
                 : null);
             ThrowIf(target.ToCase == To.Email && _targets.SmtpServer is null ? NoSmtpServer() : null);
-            ThrowIf(ApiErrors.Of(await _targets.PutAsync(Caller.Of(context).Text, target), target.Name));
+            ThrowIf(ApiErrors.Of(await _targets.PutAsync(Caller.Of(context).Text, target, replaces), target.Name));
 
             // Redact the URL, which may contain a secret.
             var shown = NotificationChannels.Shown(target);
@@ -78,8 +79,10 @@ internal sealed partial class AlertEndpoint
         DeleteNotificationChannelRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
         {
             await node.Runtime.BarrierAsync(context.CancellationToken);
+            var replaces = _targets.HashOf(request.Name);
             ThrowIf(ErrorOf(Caller.Of(context), FindTarget(request.Name)));
-            ThrowIf(ApiErrors.Of(await _targets.DeleteAsync(Caller.Of(context).Text, request.Name), request.Name));
+            ThrowIf(ApiErrors.Of(
+                await _targets.DeleteAsync(Caller.Of(context).Text, request.Name, replaces), request.Name));
             return new DeleteNotificationChannelResponse();
         });
 

@@ -28,6 +28,12 @@ internal sealed class NotificationChannels(Replica node)
     /// <summary>The SMTP server settings; null if they are not set or cannot be decrypted.</summary>
     public SmtpServer? SmtpServer => _settings.Find(Mail) is { } value ? SmtpServer.Parser.ParseFrom(value) : null;
 
+    /// <summary>
+    /// Identifies a channel's current definition. Read it before authorizing a change, so that the change cannot apply
+    /// to another caller's channel that is created in between.
+    /// </summary>
+    public ulong HashOf(string name) => _settings.HashOf($"{Start}{name}");
+
     /// <summary>Whether a channel is subscribed to an alert.</summary>
     /// <param name="target">The channel.</param>
     /// <param name="alert">The alert.</param>
@@ -60,7 +66,7 @@ internal sealed class NotificationChannels(Replica node)
     }
 
     /// <summary>Adds or replaces a channel. Webhooks get a signing key. Call this on the leader's scheduler.</summary>
-    public Task<ResultCode> PutAsync(string caller, NotificationChannel target)
+    public Task<ResultCode> PutAsync(string caller, NotificationChannel target, ulong replaces)
     {
         if (target.ToCase == To.Webhook)
         {
@@ -70,11 +76,11 @@ internal sealed class NotificationChannels(Replica node)
                 ?? $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeyBytes))}";
         }
 
-        return _settings.PutAsync(caller, $"{Start}{target.Name}", target.ToByteArray());
+        return _settings.PutAsync(caller, $"{Start}{target.Name}", target.ToByteArray(), replaces);
     }
 
-    public Task<ResultCode> DeleteAsync(string caller, string name) =>
-        _settings.PutAsync(caller, $"{Start}{name}", value: null);
+    public Task<ResultCode> DeleteAsync(string caller, string name, ulong replaces) =>
+        _settings.PutAsync(caller, $"{Start}{name}", value: null, replaces);
 
     public Task<ResultCode> PutAsync(string caller, SmtpServer server) =>
         _settings.PutAsync(caller, Mail, server.ToByteArray());

@@ -41,10 +41,13 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
                 CreatedBy = Caller.Of(context).Text,
                 ExpiresAt = request.Lifetime is { } span ? (now + span.ToTimeSpan()).ToTimestamp() : null,
                 IsCertificate = request.IsCertificate,
-                CreatedByLogin = Caller.Of(context).Principal.Token is { IsLogin: true } login ? login.Id : 0,
+                DerivedFrom = { Caller.Of(context).Principal.Lineage },
             };
-            return await Logins.ProposeAsync(
-                Caller.Of(context).Text, new CreateToken(request.Name, request.Hash.Memory, token.ToByteArray()));
+            var create = new CreateToken(request.Name, request.Hash.Memory, token.ToByteArray())
+            {
+                Restrictions = UnlessRevoked(context),
+            };
+            return await Logins.ProposeAsync(Caller.Of(context).Text, create);
         });
 
     public override Task<V1.Token> CreateLogin(CreateLoginRequest request, ServerCallContext context) =>
@@ -63,10 +66,11 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
                 return await Logins.CreateAsync(caller, request);
             }
 
-            ThrowIf(
-                !caller.Principal.May(Role.Admin, "") ? AuthErrors.PermissionDenied(caller.Principal, Role.Admin, "")
+            // Only a node's own calls have no token. A login created by a token would outlive that token.
+            ThrowIf(caller.Principal.Token.Id != 0
+                ? AuthErrors.NamedLogin()
                 : ErrorOfName(request.Name) ?? ErrorOfGrants(request.Grants));
-            return await Logins.CreateForAsync(caller, request);
+            return await Logins.CreateForAsync(caller, request, _page.Find().DerivedFrom);
         });
 
     public override Task<RevokeTokensResponse> Logout(LogoutRequest request, ServerCallContext context) =>
@@ -99,7 +103,9 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
                 ?? settings.Oidc?.Rules.Select(static rule => ErrorOfGrants(rule.Grants))
                     .FirstOrDefault(static error => error is not null));
             await node.Runtime.BarrierAsync(context.CancellationToken);
-            ThrowIf(ApiErrors.Of(await _page.PutAsync(Caller.Of(context).Text, settings), "dashboard"));
+            var put = _page.Put(settings, Caller.Of(context).Principal) with { Restrictions = UnlessRevoked(context) };
+            var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, put);
+            ThrowIf(ApiErrors.Of(applied.Result.Code, "dashboard"));
             return DashboardSettingsStore.WithoutSecret(_page.Find());
         });
 
@@ -108,33 +114,42 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
         {
             await node.Runtime.BarrierAsync(context.CancellationToken);
             var tokens = node.Host.Read(static engine => engine.Cluster.Tokens);
-            return new ListTokensResponse { Tokens = { tokens.Select(TokenLookup.MessageOf) } };
+            return new ListTokensResponse { Tokens = { tokens.Select(TokenIndex.MessageOf) } };
         });
 
     public override Task<RevokeTokensResponse> RevokeTokens(RevokeTokensRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {
-            var before = node.Host.Read(static engine => engine.Cluster.Tokens);
             var applied = await node.Runtime.ProposeAsync(
                 Caller.Of(context).Text, new RevokeTokens(request.Name, request.Id));
-            ThrowIf(ApiErrors.Of(applied.Result.Code, request.Name));
-            var left = node.Host.Read(static engine => engine.Cluster.Tokens);
-            var ended = before.Except(left).Select(static token => token.Number).ToHashSet();
-            return new RevokeTokensResponse
+            var response = new RevokeTokensResponse
             {
                 Revoked = (int)applied.Result.Number,
                 DerivedTokens =
-                    { left.Select(TokenLookup.MessageOf).Where(token => ended.Contains(token.CreatedByLogin)) },
+                {
+                    node.Host.Read(static engine => engine.Cluster.Tokens).Select(TokenIndex.MessageOf)
+                        .Where(token => token.DerivedFrom.Contains(request.Name)),
+                },
+                DerivedSingleSignOn = _page.Find().DerivedFrom.Contains(request.Name),
             };
+
+            // A thief can end the stolen login, which must not hide what it has created.
+            var hasFound = request.Id == 0 && (response.DerivedTokens.Count > 0 || response.DerivedSingleSignOn);
+            ThrowIf(hasFound ? null : ApiErrors.Of(applied.Result.Code, request.Name));
+            return response;
         });
 
     private LoginService Logins { get; } = new(node, lookup);
+
+    // What a revoked token creates afterwards would be missing from the revocation's response.
+    private static Restrictions UnlessRevoked(ServerCallContext context) =>
+        new() { Token = Caller.Of(context).Principal.Token.Id };
 
     // Returns an error if the caller's login is not recent. This stops a stolen login from being used to gain lasting
     // access, for example by creating an API token.
     private ApiError? ErrorOfOldLogin(ServerCallContext context) =>
         Caller.Of(context).Principal.Token is { IsLogin: true } login
-        && node.Time.GetUtcNow() - login.CreatedAt.ToDateTimeOffset() > LoginFreshness
+        && lookup.Now - login.CreatedAt.ToDateTimeOffset() > LoginFreshness
             ? AuthErrors.OldLogin()
             : null;
 

@@ -56,7 +56,7 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
 
     private async ValueTask<Principal> IdentifyAsync(HttpContext http)
     {
-        if (!tokens.AreNeeded || RequestClass.Of(http).Listener == ListenerKind.AdminSocket)
+        if (RequestClass.Of(http).Listener == ListenerKind.AdminSocket || !tokens.AreNeeded)
         {
             return Principal.Administrator;
         }
@@ -66,7 +66,10 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
             throw AuthErrors.TokenRequired().ToException();
         }
 
-        if ((tokens.Find(hash) ?? await AskLeaderAsync(hash, http)) is { } principal)
+        // Anyone can compute a certificate's hash and create a login with it, so that login must not identify the
+        // certificate's holder.
+        if ((tokens.Find(hash) ?? await AskLeaderAsync(hash, http)) is { } principal
+            && !(principal.Token.IsLogin && IsByCertificate(http)))
         {
             return principal;
         }
@@ -99,6 +102,10 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
             }
         }
     }
+
+    private static bool IsByCertificate(HttpContext http) =>
+        RequestClass.Of(http).Kind != RequestKind.Ping
+        && http.Request.Headers.Authorization is not [{ Length: > 0 }, ..];
 
     private static byte[]? HashOf(HttpContext http)
     {

@@ -50,18 +50,25 @@ internal sealed class DashboardSettingsStore(Replica node)
         _settings.Find(Name) is { } data ? DashboardSettings.Parser.ParseFrom(data) : new DashboardSettings();
 
     /// <summary>
-    /// Saves the settings, keeping the existing client secret if none is given for the same issuer. Call this on the
-    /// leader, after a read barrier.
+    /// Returns a command that saves the settings, keeping the existing client secret if none is given for the same
+    /// issuer. Call this on the leader, after a read barrier.
     /// </summary>
-    public Task<ResultCode> PutAsync(string caller, DashboardSettings settings)
+    public PutSetting Put(DashboardSettings settings, Principal caller)
     {
-        if (settings.Oidc is { ClientSecret.Length: 0 } issuer && Find().Oidc is { } former
-            && former.IssuerUrl == issuer.IssuerUrl)
+        var former = Find();
+        settings.DerivedFrom.Clear();
+        if (settings.Oidc is { } issuer)
         {
-            issuer.ClientSecret = former.ClientSecret;
+            // Clients edit the settings that they have read, so an edit keeps what earlier editors have added.
+            var isSame = former.Oidc?.IssuerUrl == issuer.IssuerUrl;
+            settings.DerivedFrom.Add(caller.Lineage.Union(isSame ? former.DerivedFrom : []));
+            if (isSame && issuer.ClientSecret.Length == 0)
+            {
+                issuer.ClientSecret = former.Oidc!.ClientSecret;
+            }
         }
 
-        return _settings.PutAsync(caller, Name, settings.ToByteArray());
+        return _settings.Put(Name, settings.ToByteArray());
     }
 
     /// <summary>

@@ -20,10 +20,14 @@ internal sealed class EncryptedSettings(Replica node)
         node.Host.Read(engine => engine.Cluster.ListSettings(start))
             .Select(setting => (setting.Key, node.Encryptor.Open(setting.Value.Span)));
 
+    /// <summary>Identifies a setting's current value: see <see cref="PutSetting.Replaces"/>.</summary>
+    public ulong HashOf(string name) => PutSetting.HashOf(node.Host.Read(engine => engine.Cluster.FindSetting(name)));
+
     /// <summary>Changes a setting, or removes it. Call this on the leader's scheduler.</summary>
-    public async Task<ResultCode> PutAsync(string caller, string name, byte[]? value)
+    /// <param name="replaces">See <see cref="PutSetting.Replaces"/>.</param>
+    public async Task<ResultCode> PutAsync(string caller, string name, byte[]? value, ulong? replaces = null)
     {
-        var applied = await node.Runtime.ProposeAsync(caller, Put(name, value));
+        var applied = await node.Runtime.ProposeAsync(caller, Put(name, value) with { Replaces = replaces });
         return applied.Result.Code;
     }
 
@@ -43,7 +47,7 @@ internal sealed class EncryptedSettings(Replica node)
             var data = node.Host.Read(engine => engine.Cluster.FindSetting(name));
             if (!data.IsEmpty && !node.Encryptor.IsPresent(data.Span) && node.Encryptor.Open(data.Span) is { } value)
             {
-                await PutAsync(EntryHeader.LeaderName, name, value);
+                await PutAsync(EntryHeader.LeaderName, name, value, PutSetting.HashOf(data));
             }
         }
     }

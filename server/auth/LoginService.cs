@@ -25,7 +25,7 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
 
         // A login token cannot create another login token, or a stolen one could be renewed indefinitely.
         ApiErrors.ThrowIf(own.IsLogin && (!own.IsLink || request.IsLink) ? AuthErrors.OnlyTokens() : null);
-        var opener = own.IsLink ? OpenerOf(own.Id) : own.Id;
+        var opener = own.IsLink ? Find(own.Id)?.OpenedBy ?? 0 : own.Id;
         if (own.IsLink)
         {
             // Revoke the login link to make it single-use. If several requests use it concurrently, only one revocation
@@ -34,22 +34,24 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
             ApiErrors.ThrowIf(revoked.Result.Code == ResultCode.Done ? null : AuthErrors.Rejected());
         }
 
-        var end = own.IsLink ? lookup.Find(opener)?.Token.ExpiresAt : own.ExpiresAt;
+        var end = Find(opener) is { } known ? TokenIndex.MessageOf(known).ExpiresAt : null;
         var token = new V1.Token { Grants = { own.Grants }, IsLink = request.IsLink };
+        token.DerivedFrom.Add(own.DerivedFrom);
         return await CreateAsync(
             caller.Text, own.Name.Length == 0 ? Administrator : own.Name, token, request.Hash.Memory, opener, end);
     }
 
     /// <summary>Creates a login for a user authenticated by the identity provider.</summary>
-    public Task<V1.Token> CreateForAsync(Caller caller, CreateLoginRequest request)
+    /// <param name="derivedFrom">See <see cref="DashboardSettings.DerivedFrom"/>.</param>
+    public Task<V1.Token> CreateForAsync(Caller caller, CreateLoginRequest request, IEnumerable<string> derivedFrom)
     {
         // Job ownership is tied to the token name, so a user must not log in under the name of an application's API
         // token.
         var isTaken = request.Name == Administrator || node.Host.Read(static engine => engine.Cluster.Tokens)
             .Any(token => token.Name == request.Name && token.OpenedBy is null);
         ApiErrors.ThrowIf(isTaken ? AuthErrors.NameTaken(request.Name) : null);
-        return CreateAsync(
-            caller.Text, request.Name, new V1.Token { Grants = { request.Grants } }, request.Hash.Memory, 0, end: null);
+        var token = new V1.Token { Grants = { request.Grants }, DerivedFrom = { derivedFrom } };
+        return CreateAsync(caller.Text, request.Name, token, request.Hash.Memory, opener: 0, end: null);
     }
 
     /// <summary>Creates a login.</summary>
@@ -78,9 +80,11 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
 
         // The token may already have been evicted by newer logins with the same name.
         var number = applied.Result.Number;
-        return TokenLookup.MessageOf(
-            node.Host.Read(static engine => engine.Cluster.Tokens).FirstOrDefault(known => known.Number == number)
-            ?? new Engine.Token(number, create.Name, create.Hash, create.Grants) { OpenedBy = create.OpenedBy });
+        var token = Find(number)
+            ?? new Engine.Token(number, create.Name, create.Hash, create.Grants) { OpenedBy = create.OpenedBy };
+        return (token.Name, token.OpenedBy) == (create.Name, create.OpenedBy)
+            ? TokenIndex.MessageOf(token)
+            : throw AuthErrors.HashTaken().ToException();
     }
 
     /// <summary>
@@ -90,7 +94,7 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
     public async Task RevokeExpiredAsync(Func<Engine.Token, bool> filter)
     {
         foreach (var token in node.Host.Read(static engine => engine.Cluster.Tokens).Where(filter)
-            .Select(static token => new Principal(TokenLookup.MessageOf(token))).Where(lookup.IsExpired))
+            .Select(static token => new Principal(TokenIndex.MessageOf(token))).Where(lookup.IsExpired))
         {
             await node.Runtime.ProposeAsync(
                 EntryHeader.LeaderName, new RevokeTokens(token.Name, token.Token.Id));
@@ -109,7 +113,6 @@ internal sealed class LoginService(Replica node, TokenLookup lookup)
         }
     }
 
-    private long OpenerOf(long number) =>
-        node.Host.Read(static engine => engine.Cluster.Tokens)
-            .FirstOrDefault(token => token.Number == number)?.OpenedBy ?? 0;
+    private Engine.Token? Find(long number) =>
+        node.Host.Read(static engine => engine.Cluster.Tokens).FirstOrDefault(token => token.Number == number);
 }

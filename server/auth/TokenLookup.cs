@@ -1,7 +1,8 @@
-using System.Buffers.Binary;
 using Sched.Engine;
 using Sched.Engine.Applier;
+using Sched.Server.Health;
 using Sched.Server.Membership;
+using Sched.Server.Platform;
 
 namespace Sched.Server.Auth;
 
@@ -17,20 +18,19 @@ internal sealed class TokenLookup(Replica node)
     private int _isReading;
 
     // The cached tokens. Until they are first loaded, authentication is required and no token is valid.
-    private volatile Page _page = new([], []) { AreNeeded = true };
+    private volatile Page _page = new(new TokenIndex([]), AreNeeded: true, ReadAt: 0);
 
     /// <summary>Whether authentication is required. This is a cluster-wide property.</summary>
     public bool AreNeeded => Look().AreNeeded;
 
     /// <summary>All tokens, including expired ones.</summary>
-    public IEnumerable<V1.Token> All => Look().Holders.Values.Select(static principal => principal.Token);
+    public IEnumerable<V1.Token> All => Look().Index.Principals.Select(static principal => principal.Token);
 
     /// <summary>Returns null if the token is unknown or has expired.</summary>
     public Principal? Find(ReadOnlySpan<byte> hash)
     {
         // Refresh on a cache miss, so that a new token is valid immediately.
-        var key = KeyOf(hash);
-        var principal = Look().Holders.GetValueOrDefault(key) ?? Read().Holders.GetValueOrDefault(key);
+        var principal = Look().Index.Find(hash) ?? Read().Index.Find(hash);
         return principal is null || IsExpired(principal) ? null : principal;
     }
 
@@ -39,7 +39,7 @@ internal sealed class TokenLookup(Replica node)
     /// rejection.
     /// </summary>
     public ApiError ErrorOf(ReadOnlySpan<byte> hash) =>
-        Look().Holders.GetValueOrDefault(KeyOf(hash)) is { } principal && IsExpired(principal)
+        Look().Index.Find(hash) is { } principal && IsExpired(principal)
             ? AuthErrors.Expired(principal)
             : AuthErrors.Rejected();
 
@@ -49,7 +49,7 @@ internal sealed class TokenLookup(Replica node)
     /// <summary>Finds a token by ID. Returns null if it was revoked or has expired.</summary>
     public Principal? Find(long number)
     {
-        var principal = Look().ByNumber.GetValueOrDefault(number) ?? Read().ByNumber.GetValueOrDefault(number);
+        var principal = Look().Index.Find(number) ?? Read().Index.Find(number);
         return principal is null || IsExpired(principal) ? null : principal;
     }
 
@@ -60,20 +60,28 @@ internal sealed class TokenLookup(Replica node)
     {
         return In(Look()) ?? In(Read()) ?? "";
 
-        string? In(Page page) => page.Holders.Values.FirstOrDefault(principal => principal.Owner == owner)?.Name;
+        string? In(Page page) => page.Index.Principals.FirstOrDefault(principal => principal.Owner == owner)?.Name;
     }
 
-    /// <summary>Converts a token to its API form, including the fields that are opaque to the engine.</summary>
-    public static V1.Token MessageOf(Token token)
-    {
-        var message = V1.Token.Parser.ParseFrom(token.Grants.Span);
-        (message.Id, message.Name, message.IsLogin) = (token.Number, token.Name, token.OpenedBy is not null);
-        return message;
-    }
+    /// <summary>Whether the token has expired by <see cref="Now"/>.</summary>
+    public bool IsExpired(Principal principal) => principal.Token.ExpiresAt is { } end && end.ToDateTimeOffset() <= Now;
 
-    // Uses the first half of the hash as the dictionary key, which is enough to tell tokens apart. The lookup need not
-    // be constant-time, because an attacker cannot choose the hash of a guess.
-    private static UInt128 KeyOf(ReadOnlySpan<byte> hash) => BinaryPrimitives.ReadUInt128LittleEndian(hash);
+    /// <summary>
+    /// The later of cluster time and this node's clock. Cluster time stands still in a restored cluster, and a node's
+    /// clock can be set back; neither may prolong a token.
+    /// </summary>
+    public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(
+        ReportedClusterTime.MsOf(node.Runtime.Time, node.Time), node.Time.GetUtcNow().ToUnixTimeMilliseconds()));
+
+    /// <summary>Keeps the alert and the readiness current while no requests arrive.</summary>
+    public PeriodicTask NewLoop(ILogger logger) => new(
+        TimeSpan.FromSeconds(1),
+        _ =>
+        {
+            Look();
+            return Task.CompletedTask;
+        },
+        logger);
 
     private Page Look()
     {
@@ -110,41 +118,26 @@ internal sealed class TokenLookup(Replica node)
             return _page;
         }
 
-        var page = ReferenceEquals(tokens, _page.Tokens) ? _page : new Page(
-            tokens,
-            tokens.ToDictionary(
-                static token => KeyOf(token.Hash.Span), static token => new Principal(MessageOf(token))));
-        return _page = page with
+        var index = _page.Index;
+        if (!ReferenceEquals(tokens, index.Tokens))
         {
-            AreNeeded = isBootstrapped ? areNeeded : node.Settings.NeedsTokens,
-            ReadAt = node.Time.GetTimestamp(),
-        };
-    }
-
-    /// <summary>
-    /// Whether the token has expired by cluster time, or by the local clock if this node does not know the cluster time
-    /// yet.
-    /// </summary>
-    public bool IsExpired(Principal principal)
-    {
-        if (principal.Token.ExpiresAt is not { } end)
-        {
-            return false;
+            index = new TokenIndex(tokens);
         }
 
-        var clusterMs = ReportedClusterTime.MsOf(node.Runtime.Time, node.Time);
-        var now = clusterMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(clusterMs) : node.Time.GetUtcNow();
-        return end.ToDateTimeOffset() <= now;
+        // Report on every read, so that a slow reader of an older table cannot have the last word.
+        Report(index, areNeeded);
+        return _page = new Page(
+            index, isBootstrapped ? areNeeded : node.Settings.NeedsTokens, node.Time.GetTimestamp());
     }
 
-    private sealed record Page(
-        IReadOnlyList<Token> Tokens, Dictionary<UInt128, Principal> Holders)
+    private void Report(TokenIndex index, bool areNeeded)
     {
-        public Dictionary<long, Principal> ByNumber { get; } =
-            Holders.Values.ToDictionary(static principal => principal.Token.Id);
-
-        public bool AreNeeded { get; init; }
-
-        public long ReadAt { get; init; }
+        node.Status.CannotAuthenticate = areNeeded && index is { Unreadable.Count: > 0, Principals.Count: 0 };
+        node.Status.Alerts.Set(NodeAlerts.TokenUnreadable, index.Unreadable is [var first, ..]
+            ? $"This node cannot read {NumberText.Count(index.Unreadable.Count, "API token")}, starting with ID "
+                + $"{first.Number}, and rejects their requests."
+            : null);
     }
+
+    private sealed record Page(TokenIndex Index, bool AreNeeded, long ReadAt);
 }

@@ -40,7 +40,7 @@ internal sealed class AuditReads(Replica node)
         string space, SearchCursor place, int pageSize)
     {
         var isStart = place == default;
-        var from = isStart ? ChangeCursor.Newest : new ChangeCursor(place.First, place.First, (int)place.Third);
+        var from = isStart ? ChangeCursor.Newest : new ChangeCursor(place.First, place.First, place.Slot);
         var before = isStart ? long.MaxValue : place.Second;
 
         // Fetch one extra to find where the next page starts.

@@ -59,15 +59,21 @@ internal static class ForceQuorum
         OfflineLog.Keep(directory.Path);
         var (manifest, last) = await SaveAllAsync(directory);
         var id = Guid.NewGuid();
-        var now = TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds();
+        var now = TimeProvider.System.GetUtcNow();
+        IReadOnlyList<Token> tokens = [];
         ClusterSeeder.Begin(directory.Path, manifest, part => EngineCheckpointPart.Change(
-            directory.Path, part, engine => engine.ContinueAs(id, now, engine.IsPaused)));
+            directory.Path, part, engine =>
+            {
+                engine.ContinueAs(id, now.ToUnixTimeMilliseconds(), engine.IsPaused);
+                tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
+            }));
         directory.Restored(id);
         await output.WriteLineAsync(
             $"This node has everything up to {last:yyyy-MM-dd HH:mm:ss}Z. Start it with its usual settings: "
             + "it then leads a new cluster, and jobs run immediately, unless the cluster is "
             + "waiting for 'schedctl cluster resume' after a restore. Add the other nodes with empty "
             + "directories: schedctl cluster add.");
+        await output.WriteAsync(RestoredTokens.Describe(tokens, now));
         return 0;
     }
 

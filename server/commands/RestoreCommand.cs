@@ -61,8 +61,10 @@ internal static class RestoreCommand
     {
         try
         {
-            await terminal.Output.WriteLineAsync(
-                BackupFile.Restore(file, directory, TimeProvider.System.GetUtcNow(), isOpen));
+            var now = TimeProvider.System.GetUtcNow();
+            var (summary, tokens) = BackupFile.Restore(file, directory, now, isOpen);
+            await terminal.Output.WriteLineAsync(summary);
+            await terminal.Output.WriteAsync(RestoredTokens.Describe(tokens, now));
             return true;
         }
         catch (Exception e) when (e is InvalidDataException or IOException or UnauthorizedAccessException

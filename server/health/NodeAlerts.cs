@@ -247,12 +247,33 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </remarks>
     public const string AlertCheckFailed = "ALERT_CHECK_FAILED";
 
+    /// <summary>
+    /// An RPC, a dashboard page, a metrics scrape or a background task has thrown an exception on this node. This is a
+    /// bug. The message names what failed. The alert resolves 15 minutes after the last failure.
+    /// </summary>
+    /// <remarks>
+    /// Report a bug with the exception from the node's log. If one job or schedule causes the failure, delete it.
+    /// </remarks>
+    public const string InternalError = "INTERNAL_ERROR";
+
+    /// <summary>
+    /// This node cannot read some stored API tokens, and rejects their requests. This is a bug. If it can read no
+    /// token, it also fails <c>/health/ready</c>.
+    /// </summary>
+    /// <remarks>
+    /// The tokens are listed without roles. Revoke them and <see href="docs/operate/authentication.md">create new
+    /// ones</see>, through the admin socket if necessary. Report the bug.
+    /// </remarks>
+    public const string TokenUnreadable = "TOKEN_UNREADABLE";
+
     // Guards _checkErrors, which several loops update.
     private readonly Lock _checkErrorsLock = new();
     private readonly SortedDictionary<string, string> _checkErrors = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, RaisedAlert> _raised = new(StringComparer.Ordinal);
 
     private sealed record RaisedAlert(string Text, DateTimeOffset Since, ApiError? Rejection, string Object);
+
+    public InternalErrorAlert InternalErrors => LazyInitializer.EnsureInitialized(ref field, () => new(this, time));
 
     /// <summary>Why submissions are currently rejected; null if they are accepted.</summary>
     public ApiError? Rejection => _raised.Values.Select(static raised => raised.Rejection).FirstOrDefault(

@@ -13,23 +13,27 @@ internal sealed class JobAuthorizer(Replica node)
 
     private readonly JobLookup _lookup = new(node);
 
-    /// <summary>Returns an error for each job that the caller cannot modify; null for the rest.</summary>
+    /// <summary>
+    /// Returns an error for each job that is missing or that the caller cannot modify, and null for the rest. Also
+    /// returns the restrictions that the command must carry.
+    /// </summary>
     /// <param name="caller">The caller.</param>
     /// <param name="space">The jobs' namespace.</param>
     /// <param name="ids">The job IDs, which need not exist.</param>
     /// <param name="runs">Whether the request can cause the jobs to run.</param>
     /// <param name="token">Cancels the wait for the read barrier.</param>
-    public async Task<ApiError?[]> FaultsAsync(
+    public async Task<(ApiError?[] Errors, Restrictions Restrictions)> AuthorizeAsync(
         Caller caller, string space, IReadOnlyList<string> ids, bool runs, CancellationToken token)
     {
         await node.Runtime.BarrierAsync(token);
+        var restrictions = caller.RestrictionsIn(space, node.LastSeq);
         var faults = new List<ApiError?>(ids.Count);
         foreach (var some in ids.Chunk(ConcurrentLookupsMax))
         {
             faults.AddRange(await Task.WhenAll(some.Select(id => ValidateAsync(caller, space, id, runs))));
         }
 
-        return [.. faults];
+        return ([.. faults], restrictions);
     }
 
     private async Task<ApiError?> ValidateAsync(Caller caller, string space, string id, bool runs)
@@ -37,8 +41,7 @@ internal sealed class JobAuthorizer(Replica node)
         try
         {
             var job = await _lookup.FindForChangeAsync(space, id);
-            return job.Seq == 0 ? null
-                : !caller.Sees(in job) ? ApiErrors.Of(ResultCode.JobNotFound, id)
+            return job.Seq == 0 || !caller.Sees(in job) ? ApiErrors.Of(ResultCode.JobNotFound, id)
                 : runs ? caller.RunError(ShellJobDetector.Has(job.Spec), space)
                 : null;
         }

@@ -37,8 +37,11 @@ internal sealed partial class JobEndpoint
             var requests = new JobRequests(await node.EpochUnixMsAsync(context.CancellationToken), caller, space);
             ThrowIf(requests.Read(job, "batch", out var spec));
             ThrowIf(await _lookup.RejectionOfBatchAsync(space, request.Name, context.CancellationToken));
-            var opened = await ChangeBatchAsync(
-                new OpenBatch(space, spec with { Queue = 0 }), space, request.Name, context);
+            var open = new OpenBatch(space, spec with { Queue = 0 })
+            {
+                HasCommand = ShellJobDetector.HasFollowUp(spec.Spec),
+            };
+            var opened = await ChangeBatchAsync(open, space, request.Name, context);
             ThrowIf(Look(space, request.Name) is { } batch && !await MayUseAsync(batch, space, caller)
                 ? BatchExists(request.Name)
                 : null);
@@ -54,9 +57,12 @@ internal sealed partial class JobEndpoint
             var space = RequestDefaults.Namespace(request.Namespace);
             await node.Runtime.BarrierAsync(context.CancellationToken);
             var batch = await FindBatchAsync(space, request.Name, Caller.Of(context));
-            var cancel = Engine.StartBulkOperation.CancelOf(space, batch);
-            return await ChangeBatchAsync(
-                new CloseBatch(space, request.Name) { Cancel = cancel }, space, request.Name, context);
+            var close = new CloseBatch(space, request.Name)
+            {
+                Cancel = Engine.StartBulkOperation.CancelOf(space, batch),
+                Restrictions = new() { CheckedSeq = batch.Number },
+            };
+            return await ChangeBatchAsync(close, space, request.Name, context);
         });
 
     public override Task<Batch> AcceptBatch(AcceptBatchRequest request, ServerCallContext context) =>
@@ -112,8 +118,9 @@ internal sealed partial class JobEndpoint
             var space = RequestDefaults.Namespace(requestedNamespace);
             await node.Runtime.BarrierAsync(context.CancellationToken);
             var batch = await FindBatchAsync(space, name, Caller.Of(context));
-            ThrowIf(await AuthorizeFollowUpsAsync(batch, space, Caller.Of(context)));
-            return await ChangeBatchAsync(command(space), space, name, context);
+            ThrowIf(Caller.Of(context).RunError(batch.HasCommand, space));
+            var change = command(space) with { Restrictions = new() { CheckedSeq = batch.Number } };
+            return await ChangeBatchAsync(change, space, name, context);
         });
 
     private async Task<Batch> ChangeBatchAsync(Command change, string space, string name, ServerCallContext context)
@@ -139,12 +146,20 @@ internal sealed partial class JobEndpoint
     }
 
     /// <summary>
-    /// Checks that the caller may add jobs to these batches. Opens a schedule run's batch on first use.
+    /// Checks that the caller may add jobs to these batches, and returns the restrictions for the submission. Opens a
+    /// schedule run's batch on first use.
     /// </summary>
-    private async Task CheckBatchesAsync(
-        string space, IEnumerable<string> names, Caller caller, CancellationToken token)
+    private async ValueTask<Restrictions> AuthorizeBatchesAsync(
+        string space, IEnumerable<string> batches, Caller caller, CancellationToken token)
     {
-        foreach (var name in names.Where(static name => name.Length > 0).Distinct())
+        string[] names = [.. batches.Where(static name => name.Length > 0).Distinct()];
+        if (names.Any(name => Look(space, name) is null))
+        {
+            await node.Runtime.BarrierAsync(token);
+        }
+
+        var restrictions = caller.RestrictionsIn(space, names.Length == 0 ? null : node.LastSeq);
+        foreach (var name in names)
         {
             if ((Look(space, name) ?? await OpenOfRunAsync(space, name, caller, token)) is not { } batch)
             {
@@ -156,25 +171,31 @@ internal sealed partial class JobEndpoint
 
             // The first job sets the default queue for the batch's follow-up jobs, so its submitter must be authorized
             // to run those follow-ups.
-            ThrowIf(batch.FirstJob == 0 ? await AuthorizeFollowUpsAsync(batch, space, caller) : null);
+            ThrowIf(caller.RunError(batch is { FirstJob: 0, HasCommand: true }, space));
         }
+
+        return restrictions;
     }
 
     /// <summary>
-    /// Opens a schedule run's batch, which is named after the run's job ID. If there is no such run, or the caller
-    /// cannot access it, only looks up the batch and returns null if it does not exist.
+    /// Opens a schedule run's batch, which is named after the run's job ID. If there is no such run, only looks up the
+    /// batch and returns null if it does not exist.
     /// </summary>
     private async Task<BatchView?> OpenOfRunAsync(string space, string name, Caller caller, CancellationToken token)
     {
-        await node.Runtime.BarrierAsync(token);
         var run = await _lookup.FindRecordAsync(space, name);
-        if (run.Occurrence is not null && (MayUse(in run, space, caller)
-            || caller.Principal.MayTakeFrom(space, node.Host.Read(engine => engine.Queues.Get(run.Queue).Name))))
+        if (run.Occurrence is not null)
         {
-            ThrowIf(await _lookup.RejectionOfBatchAsync(space, name, token));
-            var batch = new NewJob { Id = Encoding.UTF8.GetBytes(name) };
-            var opening = await node.Runtime.ProposeAsync(caller.Text, new OpenBatch(space, batch) { Run = run.Seq });
-            var code = opening.Result.Code;
+            // The batch will have the run's sequence number, so the engine could not tell that it is new.
+            var mayOpen = MayUse(in run, space, caller)
+                || caller.Principal.MayTakeFrom(space, node.Host.Read(engine => engine.Queues.Get(run.Queue).Name));
+            ThrowIf(mayOpen ? await _lookup.RejectionOfBatchAsync(space, name, token) : BatchNotFound(name));
+            var open = new OpenBatch(space, new NewJob { Id = Encoding.UTF8.GetBytes(name) })
+            {
+                Run = run.Seq,
+                HasCommand = ShellJobDetector.HasFollowUp(run.Spec),
+            };
+            var code = (await node.Runtime.ProposeAsync(caller.Text, open)).Result.Code;
             ThrowIf(code is ResultCode.BatchDone or ResultCode.TooManyBatches ? ApiErrors.Of(code, name) : null);
         }
 
@@ -194,13 +215,6 @@ internal sealed partial class JobEndpoint
 
     private async Task<bool> MayUseAsync(BatchView batch, string space, Caller caller) =>
         caller.MayOperate(space) || MayUse(await node.Readers.ReadJobAsync(batch.Number), space, caller);
-
-    // Returns an error if a follow-up of the batch runs a shell command and the caller lacks the command role.
-    private async Task<ApiError?> AuthorizeFollowUpsAsync(BatchView batch, string space, Caller caller) =>
-        caller.Principal.May(Role.Command, space)
-            ? null
-            : caller.RunError(
-                ShellJobDetector.HasFollowUp((await node.Readers.ReadJobAsync(batch.Number)).Spec), space);
 
     private async Task<BatchView> FindBatchAsync(string space, string name, Caller caller, bool isRead = false)
     {

@@ -62,14 +62,16 @@ internal sealed partial class JobEndpoint
     {
         var space = RequestDefaults.Namespace(requested);
         RequestDefaults.CheckBlock("ids", ids.Count);
-        var guarded = await _guard.FaultsAsync(Caller.Of(context), space, ids, runs, context.CancellationToken);
+        var (guarded, restrictions) =
+            await _guard.AuthorizeAsync(Caller.Of(context), space, ids, runs, context.CancellationToken);
         var faults = ids.Select((id, i) => FieldValidator.Id($"ids[{i}]", id) ?? guarded[i]).ToArray();
         string[] sound = [.. ids.Where((_, i) => faults[i] is null)];
         var (answers, queue) = (new Queue<ItemResult>(), "");
         if (sound.Length > 0)
         {
             var proposed = command(space, [.. sound.Select(static id => new JobRef(Encoding.UTF8.GetBytes(id)))]);
-            var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, proposed);
+            var applied = await node.Runtime.ProposeAsync(
+                Caller.Of(context).Text, proposed with { Restrictions = restrictions });
             ThrowIf(ApiErrors.Of(applied.Result.Code, space));
             queue = (proposed as MoveJobs)?.Queue ?? "";
             answers = new Queue<ItemResult>(applied.Result.Items);

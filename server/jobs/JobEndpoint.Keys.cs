@@ -39,6 +39,7 @@ internal sealed partial class JobEndpoint
         {
             Version = request.Version,
             Owner = caller.KeyOwnerIn(space),
+            Restrictions = caller.RestrictionsIn(space),
         };
         ThrowIf(await _lookup.RejectionOfAsync(cancel, token));
         var result = (await node.Runtime.ProposeAsync(caller.Text, cancel)).Result;

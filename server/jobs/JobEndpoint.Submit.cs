@@ -23,8 +23,8 @@ internal sealed partial class JobEndpoint
         var requests = new JobRequests(epoch, caller, space);
         ThrowIf(requests.Read(request.Job, "job", out var spec));
         ThrowIf((await _lookup.RejectionsAsync(space, [spec], token))[0]);
-        await CheckBatchesAsync(space, [request.Job.Batch], caller, token);
-        var applied = await ProposeAsync(space, requests.Queues, [spec], caller.Text);
+        var restrictions = await AuthorizeBatchesAsync(space, [request.Job.Batch], caller, token);
+        var applied = await ProposeAsync(space, requests.Queues, [spec], caller.Text, restrictions);
         var known = await KnownJobsAsync(applied);
         var result = ResultOf(request.Job, applied, 0, known, epoch, node.ErrorsOf(space), out var error);
         ThrowIf(error);
@@ -68,7 +68,7 @@ internal sealed partial class JobEndpoint
         // Trim the array to the valid jobs. If all are valid, Array.Resize avoids copying this large array.
         Array.Resize(ref specs, positions.Count);
 
-        await CheckBatchesAsync(
+        var restrictions = await AuthorizeBatchesAsync(
             space, request.Jobs.Select(static job => job.Batch), Caller.Of(context), context.CancellationToken);
         var rejections = await _lookup.RejectionsAsync(space, specs, context.CancellationToken);
         ThrowIf(rejections.Length > 0 && Array.TrueForAll(rejections, static rejection => rejection is not null)
@@ -88,7 +88,7 @@ internal sealed partial class JobEndpoint
 
         if (specs.Length > 0)
         {
-            var applied = await ProposeAsync(space, requests.Queues, specs, Caller.Of(context).Text);
+            var applied = await ProposeAsync(space, requests.Queues, specs, Caller.Of(context).Text, restrictions);
             var known = await KnownJobsAsync(applied);
             var faults = node.ErrorsOf(space);
             for (var i = 0; i < specs.Length; i++)
@@ -119,9 +119,11 @@ internal sealed partial class JobEndpoint
             return null;
         }
 
-        await CheckBatchesAsync(space, [block.Common.Batch], caller, context.CancellationToken);
-        var applied = await ProposeAsync(
-            new SubmitBlock(space, requests.Queues[common.Queue], jobs), space, jobs.Count, caller.Text);
+        var submit = new SubmitBlock(space, requests.Queues[common.Queue], jobs)
+        {
+            Restrictions = await AuthorizeBatchesAsync(space, [block.Common.Batch], caller, context.CancellationToken),
+        };
+        var applied = await ProposeAsync(submit, space, jobs.Count, caller.Text);
         var (answers, faults) = (applied.Result.Items, node.ErrorsOf(space));
 
         // Return one result for the whole block only if all jobs were created in the same state and kept their relative
@@ -145,11 +147,11 @@ internal sealed partial class JobEndpoint
 
     // Proposes the jobs as a block if possible. Once a log entry has failed to apply, uses a plain list instead, so
     // that only the offending job is rejected.
-    private Task<AppliedCommand> ProposeAsync(string space, string[] queues, NewJob[] specs, string caller) =>
-        ProposeAsync(
+    private Task<AppliedCommand> ProposeAsync(
+        string space, string[] queues, NewJob[] specs, string caller, Restrictions restrictions) => ProposeAsync(
         node.Runtime.FailedRequests().Count == 0 && JobBlockBuilder.TryJoin(specs) is { } block
-            ? new SubmitBlock(space, queues[specs[0].Queue], block)
-            : new SubmitJobs(space, queues, specs),
+            ? new SubmitBlock(space, queues[specs[0].Queue], block) { Restrictions = restrictions }
+            : new SubmitJobs(space, queues, specs) { Restrictions = restrictions },
         space, specs.Length, caller);
 
     private async Task<AppliedCommand> ProposeAsync(Command submit, string space, int jobs, string caller)
@@ -205,7 +207,7 @@ internal sealed partial class JobEndpoint
             ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
                 ApiErrors.Of(result.Code, job.Batch),
             ResultCode.JobIdReused when job.Batch.Length > 0 => BatchJobIdReused(id),
-            ResultCode.NotYourKey => AuthErrors.NotYourKey(job.Unique.Key),
+            ResultCode.NotYourKey or ResultCode.CommandRoleRequired => ApiErrors.Of(result.Code, job.Unique.Key),
             _ => faults.Of(result.Code, id, RequestDefaults.Queue(job.Queue)),
         };
         if (error is not null)

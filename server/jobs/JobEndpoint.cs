@@ -108,7 +108,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         var positions = new List<int>();
         var jobs = new List<JobRef>();
         var caller = Caller.Of(context);
-        var rejections = await _guard.FaultsAsync(
+        var (rejections, restrictions) = await _guard.AuthorizeAsync(
             caller, space, request.Ids, runs: false, context.CancellationToken);
         for (var i = 0; i < results.Length; i++)
         {
@@ -124,8 +124,11 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
 
         if (jobs.Count > 0)
         {
-            var applied = await node.Runtime.ProposeAsync(
-                caller.Text, new CancelJobs(space, [.. jobs], request.Force) { IsByOwner = caller.IsOwnOnly });
+            var applied = await node.Runtime.ProposeAsync(caller.Text, new CancelJobs(space, [.. jobs], request.Force)
+            {
+                IsByOwner = caller.IsOwnOnly,
+                Restrictions = restrictions,
+            });
             ThrowIf(ApiErrors.Of(applied.Result.Code, space));
             for (var i = 0; i < jobs.Count; i++)
             {

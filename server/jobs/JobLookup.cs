@@ -314,7 +314,7 @@ internal sealed class JobLookup(Replica node)
             // The ID has the form of a server-generated ID, which encodes a sequence number. Check that the job with
             // that number has no explicit ID and is in this namespace.
             var made = await ReadAsync(seq);
-            return made.Id.IsEmpty && made.Namespace == space ? made : default;
+            return made.HasGeneratedIdIn(space) ? made : default;
         }
 
         var name = await FindNameAsync(space, hashKey, id);

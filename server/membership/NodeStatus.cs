@@ -23,6 +23,9 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     /// <summary>True while this node has no memory for new jobs. Set by <c>MemoryMonitor</c>.</summary>
     public bool IsMemoryFull { get; set; }
 
+    /// <summary>True while there are API tokens, but none can be read. Set by <c>TokenLookup</c>.</summary>
+    public bool CannotAuthenticate { get; set; }
+
     /// <summary>True when this node does not belong to a cluster. Set by <see cref="Bootstrapper"/>.</summary>
     public bool IsOutside { get; set; }
 

@@ -18,6 +18,7 @@ internal sealed class ReadinessCheck(
     {
         { IsStopping: true } => "this node is shutting down",
         { Disk.IsHung: true } => "this node's disk is not responding",
+        { CannotAuthenticate: true } => "this node cannot read any API token",
         { OldClusterMember: { } name } => $"this node was restored, but {name} is still running in another cluster",
         _ when node.IsLeading => WhyBehind(raft.AppliedIndex),
         _ when route.Look() is { Leader: { IsReachable: true, Report: { } report } } => WhyNotFollowing(report),

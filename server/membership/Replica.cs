@@ -18,6 +18,7 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
 
     public NodeSettings Settings { get; } = node.Settings;
     public TimeProvider Time { get; } = node.Time;
+    public NodeStatus Status => status;
     public required SerialScheduler Scheduler { get; init; }
 
     /// <summary>The scheduler for calendar calculations, which can be slow. Defaults to the main scheduler.</summary>
@@ -50,6 +51,9 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
 
     /// <summary>Jobs that workers keep releasing or snoozing.</summary>
     public ReleasedJobTracker Returned => field ??= new ReleasedJobTracker(Host, Time);
+
+    /// <summary>Read this before authorizing a change: see <see cref="Engine.Restrictions.CheckedSeq"/>.</summary>
+    public long LastSeq => Host.Read(static engine => engine.Runs.LastSeq);
 
     public NamespaceErrors ErrorsOf(string space) =>
         new(space, () => Host.Read(engine => engine.Namespaces.LimitsOf(space)));

@@ -56,6 +56,7 @@ internal sealed partial class ClusterMonitor(
         _checks.Run("members", LookAtMembers);
         _checks.Run("redundancy", _redundancy.Check);
         _checks.EndRound();
+        status.Alerts.InternalErrors.ResolveIfQuiet();
 
         // Check readiness in every round, so that the result does not depend on how often probes arrive.
         if ((readiness.WhyNotReady() is null || IsLeaderless) && !_isReady)

@@ -11,6 +11,8 @@ internal sealed partial class PeriodicTask(TimeSpan interval, Func<CancellationT
     private Task _loop = Task.CompletedTask;
     private string? _lastError;
 
+    public event Action<Exception>? Failed;
+
     public void Start() => _loop = Task.Run(RunAsync);
 
     public async ValueTask DisposeAsync()
@@ -53,6 +55,7 @@ internal sealed partial class PeriodicTask(TimeSpan interval, Func<CancellationT
             }
 
             _lastError = e.Message;
+            Failed?.Invoke(e);
         }
     }
 

@@ -117,7 +117,7 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         {
             Tokens =
             [
-                .. node.Host.Read(static engine => engine.Cluster.Tokens).Select(TokenLookup.MessageOf)
+                .. node.Host.Read(static engine => engine.Cluster.Tokens).Select(TokenIndex.MessageOf)
                     .Where(token => token.Grants.Any(grant => grant.Namespace == space))
                     .Select(static token => token.Id),
             ],

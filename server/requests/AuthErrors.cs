@@ -68,6 +68,12 @@ internal static class AuthErrors
         $"Unique key '{key}' is held by another caller's job. Use a different key, or a token with the operate role.",
         ("key", key));
 
+    public static ApiError CommandFollowUp(string what) => new(
+        StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
+        $"The change to '{what}' could start a command job that follows a batch, so it requires the role 'command'. "
+        + "To stop the batch without starting its follow-ups, run: schedctl batch cancel NAME",
+        ("role", "command"));
+
     public static ApiError LimitOverridden(string queue) => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         $"An operator's limit on queue '{queue}' overrides a declared limit. The other declared limits were applied. "
@@ -95,6 +101,14 @@ internal static class AuthErrors
     public static ApiError OnlyTokens() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "A dashboard login cannot create other logins. Use an API token: schedctl login.");
+
+    public static ApiError NamedLogin() => new(
+        StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
+        "Only single sign-on can log in another user. Omit the name, or create an API token for the user.");
+
+    public static ApiError HashTaken() => new(
+        StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
+        "Another token or login has this secret or certificate. Use a new one, or revoke that token first.");
 
     public static ApiError OldLogin() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,

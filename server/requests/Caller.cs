@@ -55,6 +55,12 @@ internal sealed class Caller(Principal principal, string text)
     /// <summary>The caller's <see cref="UniqueRule.Owner"/> in a namespace.</summary>
     public long KeyOwnerIn(string space) => MayOperate(space) ? 0 : principal.Owner;
 
+    /// <summary>The restrictions for the caller's commands on jobs and batches.</summary>
+    /// <param name="space">The request's namespace.</param>
+    /// <param name="checkedSeq">See <see cref="Restrictions.CheckedSeq"/>.</param>
+    public Restrictions RestrictionsIn(string space, long? checkedSeq = null) =>
+        new() { CheckedSeq = checkedSeq, WithoutCommands = !principal.May(Role.Command, space) };
+
     /// <summary>Returns an error if the caller lacks permission to run the job; otherwise null.</summary>
     /// <param name="isCommand">Whether this is a command job; see <see cref="ShellJobDetector"/>.</param>
     /// <param name="space">The job's namespace.</param>

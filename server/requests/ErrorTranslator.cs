@@ -9,8 +9,10 @@ using Sched.Leader;
 namespace Sched.Server.Requests;
 
 /// <summary>Converts an exception from an RPC into a status with an ErrorInfo, and logs unexpected ones.</summary>
+/// <param name="reportFailure">Receives the name of an RPC that threw an unexpected exception.</param>
 internal sealed partial class ErrorTranslator(
-    Action<CorruptRecordException> reportCorruption, TimeProvider time, ILogger<ErrorTranslator> logger)
+    Action<CorruptRecordException> reportCorruption, Action<string> reportFailure, TimeProvider time,
+    ILogger<ErrorTranslator> logger)
 {
     // Throttles error logging, so that a caller that triggers a bug cannot fill the disk.
     private static readonly TimeSpan LogPause = TimeSpan.FromSeconds(10);
@@ -29,6 +31,10 @@ internal sealed partial class ErrorTranslator(
         _ => null,
     };
 
+    /// <summary>Whether an exception is a bug, rather than a rejection, a timeout or a lost connection.</summary>
+    public static bool IsBug(Exception error) => ErrorOf(error) is null
+        && error is not (RpcException or OperationCanceledException or TimeoutException or IOException);
+
     public RpcException Translate(Exception error, ServerCallContext context)
     {
         if (error is CorruptRecordException corrupt)
@@ -44,6 +50,11 @@ internal sealed partial class ErrorTranslator(
         if (context.CancellationToken.IsCancellationRequested || error is OperationCanceledException || HasGone(error))
         {
             return new RpcException(new Status(StatusCode.Cancelled, "The caller has closed the connection."));
+        }
+
+        if (IsBug(error))
+        {
+            reportFailure(context.Method[(context.Method.LastIndexOf('/') + 1)..]);
         }
 
         var now = time.GetTimestamp();

@@ -34,6 +34,10 @@ internal sealed class Principal(Token token)
     /// <summary>The namespace used when a request does not specify one.</summary>
     public string NamespaceDefault => Namespaces.ToArray() is [{ Length: > 0 } only] ? only : "default";
 
+    /// <summary>The <see cref="Token.DerivedFrom"/> of the tokens and settings that this caller creates.</summary>
+    public IEnumerable<string> Lineage =>
+        token.IsLogin || token.DerivedFrom.Count > 0 ? token.DerivedFrom.Union([token.Name]) : [];
+
     /// <summary>Hashes a name to an owner ID; 0 for the empty name.</summary>
     public static long MarkOf(string name) =>
         name.Length == 0 ? 0 : BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(name)));

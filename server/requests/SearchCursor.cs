@@ -13,6 +13,9 @@ internal readonly record struct SearchCursor(int List, long First = 0, long Seco
 {
     private const int Bytes = 1 + (3 * sizeof(long));
 
+    /// <summary><see cref="Third"/> as a table slot. A forged cursor may exceed every table.</summary>
+    public int Slot => (int)Math.Min(Third, int.MaxValue);
+
     public byte[] ToBytes()
     {
         var bytes = new byte[Bytes];

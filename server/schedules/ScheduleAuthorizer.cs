@@ -16,40 +16,37 @@ internal sealed class ScheduleAuthorizer(Replica node)
 
     private readonly ScheduleLookup _lookup = new(node);
 
-    /// <summary>
-    /// Returns an error if the caller may not access a schedule. The node's state must be up to date.
-    /// </summary>
+    /// <summary>Reads a schedule that the caller may access. The node's state must be up to date.</summary>
     /// <param name="caller">The caller.</param>
     /// <param name="space">The schedule's namespace.</param>
-    /// <param name="name">The schedule's name. A nonexistent schedule passes the check.</param>
+    /// <param name="name">The schedule's name.</param>
     /// <param name="runs">Whether the request can cause the schedule to run.</param>
-    public async Task<ApiError?> ValidateAsync(Caller caller, string space, string name, bool runs)
+    /// <exception cref="Grpc.Core.RpcException">There is no such schedule, or access is denied.</exception>
+    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> FindAsync(
+        Caller caller, string space, string name, bool runs = false)
     {
-        var isFree = !caller.IsOwnOnly && (!runs || caller.Principal.May(Role.Command, space));
-        if (isFree)
-        {
-            return null;
-        }
-
-        if (_lookup.Look(space, name) is null)
-        {
-            return null;
-        }
-
-        var (_, revision, _) = await _lookup.FindAsync(space, name);
-        if (!Sees(caller, space, in revision))
-        {
-            return ApiErrors.Of(ResultCode.ScheduleNotFound, name);
-        }
-
-        return runs ? caller.RunError(ShellJobDetector.Has(revision.Spec), space) : null;
+        var found = await _lookup.FindAsync(space, name);
+        ApiErrors.ThrowIf(ErrorOf(caller, space, name, in found.Revision, runs));
+        return found;
     }
 
     /// <summary>
-    /// Authorizes each schedule in a put request, skipping schedules that already have an error. Also brings the node's
-    /// state up to date for <see cref="OwnerAfterAsync"/>.
+    /// The restrictions for a command that changes schedules. Take them before calling <see cref="ValidateAsync"/>.
     /// </summary>
-    public async Task CheckAsync(
+    public Restrictions RestrictionsOf(Caller caller, string space, bool runs) =>
+        IsUnrestricted(caller, space, runs) ? default : new() { CheckedSeq = node.LastSeq };
+
+    /// <summary>Like <see cref="FindAsync"/>, but returns the error. A nonexistent schedule passes the check.</summary>
+    public async Task<ApiError?> ValidateAsync(Caller caller, string space, string name, bool runs) =>
+        !IsUnrestricted(caller, space, runs) && await _lookup.TryFindAsync(space, name) is var (_, revision, _)
+            ? ErrorOf(caller, space, name, in revision, runs)
+            : null;
+
+    /// <summary>
+    /// Authorizes the set of each schedule in a put request, skipping schedules that already have an error. Also brings
+    /// the node's state up to date for <see cref="OwnerAfterAsync"/> and <see cref="ValidateAsync"/>.
+    /// </summary>
+    public async Task CheckSetsAsync(
         Caller caller, string space, PutSchedule[] puts, ApiError?[] faults, CancellationToken token)
     {
         if (caller.IsOwnOnly || Array.Exists(puts, IsEdit))
@@ -64,10 +61,9 @@ internal sealed class ScheduleAuthorizer(Replica node)
 
         for (var i = 0; i < puts.Length; i++)
         {
-            faults[i] ??= await ValidateAsync(caller, space, puts[i].Schedule?.Name ?? "", runs: false)
-                ?? (SetOf(puts[i].Schedule) is { } set && !OwnsSet(caller, space, set)
-                    ? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space)
-                    : null);
+            faults[i] ??= SetOf(puts[i].Schedule) is { } set && !OwnsSet(caller, space, set)
+                ? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space)
+                : null;
         }
     }
 
@@ -122,15 +118,16 @@ internal sealed class ScheduleAuthorizer(Replica node)
         return revision.Template is not null && SetOf(in revision) == SetOf(put.Schedule) ? OwnerOf(in revision) : 0;
     }
 
-    /// <summary>Authorizes listing the changes of one schedule, or of all schedules if the name is empty.</summary>
-    public async Task<ApiError?> ErrorOfListAsync(Caller caller, string space, string name) =>
-        caller.IsOwnOnly && name.Length == 0
-            ? AuthErrors.PermissionDenied(caller.Principal, Role.Read, space)
-            : await ValidateAsync(caller, space, name, runs: false);
+    /// <summary>
+    /// Whether a change is visible to the caller. A name's history may span several owners, so the caller must own each
+    /// revision that the change shows.
+    /// </summary>
+    public bool Sees(Caller caller, string space, HistoricalChange past) =>
+        Sees(caller, space, past.Revision) && (past.Before.Template is null || Sees(caller, space, past.Before));
 
     /// <summary>Whether a schedule is visible to the caller.</summary>
     public bool Sees(Caller caller, string space, in JobRecord revision) =>
-        !caller.IsOwnOnly || Owns(caller, space, in revision);
+        !caller.IsOwnOnly || (revision.Template is not null && Owns(caller, space, in revision));
 
     /// <summary>Whether the caller created the schedule or owns its set.</summary>
     public bool Owns(Caller caller, string space, in JobRecord revision) =>
@@ -142,6 +139,13 @@ internal sealed class ScheduleAuthorizer(Replica node)
 
     /// <summary>The application that a revision belongs to; 0 for none.</summary>
     public static long OwnerOf(in JobRecord revision) => JobBody.Read(revision.Spec.Body).Owner;
+
+    private static bool IsUnrestricted(Caller caller, string space, bool runs) =>
+        !caller.IsOwnOnly && (!runs || caller.Principal.May(Role.Command, space));
+
+    private ApiError? ErrorOf(Caller caller, string space, string name, in JobRecord revision, bool runs) =>
+        !Sees(caller, space, in revision) ? ApiErrors.Of(ResultCode.ScheduleNotFound, name)
+        : caller.RunError(runs && ShellJobDetector.Has(revision.Spec), space);
 
     private static bool IsEdit(PutSchedule put) =>
         put.Schedule is not null && ScheduleRequests.TryReadChange(put.Etag, out _);

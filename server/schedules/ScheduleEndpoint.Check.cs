@@ -15,11 +15,10 @@ internal sealed partial class ScheduleEndpoint
             ThrowIf(FieldValidator.Name("name", request.Name));
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            ThrowIf(await _guard.ValidateAsync(Caller.Of(context), space, request.Name, runs: false));
 
             // Wait until a new schedule has its first fire time, which takes milliseconds.
             await node.Runtime.WhenPlannedAsync();
-            var (view, revision, queue) = await _lookup.FindAsync(space, request.Name);
+            var (view, revision, queue) = await _guard.FindAsync(Caller.Of(context), space, request.Name);
             var schedule = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs)
                 .Of(view, in revision, queue);
             schedule.Running.Add(await _lookup.ListRunsAsync(view));

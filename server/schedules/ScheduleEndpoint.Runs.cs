@@ -18,14 +18,14 @@ internal sealed partial class ScheduleEndpoint
 
     private readonly JobLookup _jobs = new(node);
 
-    private async Task<SubmitJobResponse> TriggerAsync(TriggerScheduleRequest request, ServerCallContext context)
+    private async Task<SubmitJobResponse> TriggerAsync(
+        TriggerScheduleRequest request, ServerCallContext context, int tries = 1)
     {
         var space = RequestDefaults.Namespace(request.Namespace);
         ThrowIf(ScheduleRequests.NameError("name", request.Name) ?? OperationError(request.OperationId));
         await node.Runtime.BarrierAsync(context.CancellationToken);
         var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        ThrowIf(await _guard.ValidateAsync(Caller.Of(context), space, request.Name, runs: true));
-        var (_, revision, queue) = await _lookup.FindAsync(space, request.Name);
+        var (_, revision, queue) = await _guard.FindAsync(Caller.Of(context), space, request.Name, runs: true);
         var id = $"{request.Name}/trigger-{request.OperationId}";
         var payload = request.HasPayload ? request.Payload.ToByteArray() : null;
         var job = new NewJob
@@ -37,8 +37,16 @@ internal sealed partial class ScheduleEndpoint
             Spec = payload is null ? revision.Spec : WithPayload(revision.Spec, payload, Caller.Of(context), space),
         };
         ThrowIf((await _jobs.RejectionsAsync(space, [job], context.CancellationToken))[0]);
-        var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, new SubmitJobs(space, [queue], [job]));
+        var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, new SubmitJobs(space, [queue], [job])
+        {
+            Restrictions = new() { CheckedSeq = revision.Seq },
+        });
         var result = applied.Result.Items[0];
+        if (result.Code == ResultCode.Overtaken && tries < TriesMax)
+        {
+            return await TriggerAsync(request, context, tries + 1);
+        }
+
         if (result.Code == ResultCode.InvalidState)
         {
             var run = await node.Readers.ReadJobAsync(result.Seq);
@@ -95,8 +103,7 @@ internal sealed partial class ScheduleEndpoint
         }
 
         var caller = Caller.Of(context);
-        ThrowIf(await _guard.ValidateAsync(caller, space, request.Name, runs: true));
-        var (_, revision, queue) = await _lookup.FindAsync(space, request.Name);
+        var (_, revision, queue) = await _guard.FindAsync(caller, space, request.Name, runs: true);
         var name = $"{request.Name}/backfill-{request.OperationId}";
         var requests = new ScheduleRequests(epoch, space, node.Zones, caller);
         var spec = requests.Backfill(in revision, name, request);

@@ -27,12 +27,20 @@ internal sealed partial class ScheduleEndpoint
 
             await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-            ThrowIf(await _guard.ErrorOfListAsync(Caller.Of(context), space, request.Name));
-            ThrowIf(request.Name.Length > 0 && _history.ChangesOf(space, request.Name).Length == 0
-                ? ApiErrors.Of(ResultCode.ScheduleNotFound, request.Name)
+            var caller = Caller.Of(context);
+            ThrowIf(caller.IsOwnOnly && request.Name.Length == 0
+                ? AuthErrors.PermissionDenied(caller.Principal, Role.Read, space)
                 : null);
+            if (request.Name.Length > 0)
+            {
+                var newest = await _history.ReadAsync([.. _history.ChangesOf(space, request.Name).Take(1)]);
+                ThrowIf(newest is [var past] && _guard.Sees(caller, space, past.Revision)
+                    ? null
+                    : ApiErrors.Of(ResultCode.ScheduleNotFound, request.Name));
+            }
+
             return await _history.ListAsync(
-                space, request.Name, place, pageSize, epoch);
+                space, request.Name, place, pageSize, epoch, past => _guard.Sees(caller, space, past));
         });
 
     public override Task<ChangeSchedulesResponse> RevertSchedules(

@@ -22,6 +22,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     // within seconds, so a few are enough.
     private const int RetriedChangesMax = 8;
 
+    // How often a change is proposed while its schedule is busy or is changed by other requests.
+    private const int TriesMax = 100;
+
     private readonly ScheduleLookup _lookup = new(node);
     private readonly ScheduleAuthorizer _guard = new(node);
 
@@ -40,8 +43,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
             var caller = Caller.Of(context);
-            ThrowIf(await _guard.ValidateAsync(caller, space, request.Name, runs: false));
-            var (view, revision, queue) = await _lookup.FindAsync(space, request.Name);
+            var (view, revision, queue) = await _guard.FindAsync(caller, space, request.Name);
 
             // An owner may put the schedule back, and would erase a payload that it had not received.
             caller.SeesContents |= !StaleRead.IsEnough && _guard.Owns(caller, space, in revision);
@@ -146,7 +148,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         RequestDefaults.CheckBytes(request.CalculateSize());
         var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
         var (puts, faults) = await MergeAsync(request, space, epoch, context);
-        await _guard.CheckAsync(caller, space, puts, faults, context.CancellationToken);
+        await _guard.CheckSetsAsync(caller, space, puts, faults, context.CancellationToken);
         var intervalMsMin = node.Host.Read(engine => engine.Namespaces.ScheduleIntervalMs(space));
         var calendarOf = CalendarsOf(space);
         var requests = new ScheduleRequests(epoch, space, node.Zones, caller, intervalMsMin, calendarOf);
@@ -163,7 +165,9 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             {
                 // An unchanged existing schedule is accepted even while the cluster rejects new work, unless its
                 // version must be recorded.
-                var foreseen = Foresee(space, NameOf(i), requests.Queues[spec.Job.Queue], spec, created);
+                var foreseen = await _guard.ValidateAsync(caller, space, NameOf(i), runs: false) is { } denied
+                    ? new ScheduleResult { Error = denied.ToItem() }
+                    : Foresee(space, NameOf(i), requests.Queues[spec.Job.Queue], spec, created);
                 created += foreseen.Changed is { Created: true } ? 1 : 0;
                 var needsWrite = foreseen.Changed is { Superseded: false } put && (!put.Unchanged || spec.Version > 0);
                 results[i] = rejection is null || !needsWrite
@@ -187,7 +191,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         {
             var pending = await SkipAppliedAsync(results, specs, space, NameOf, caller.Call);
             await SettledAsync(
-                results, pending, space, NameOf, context,
+                results, pending, space, NameOf, context, runs: false,
                 positions => new PutSchedules(space, requests.Queues, [.. positions.Select(i => specs[i])])
                 {
                     Call = caller.Call,
@@ -296,12 +300,12 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         PutSchedule put, string space, long epoch, ServerCallContext context)
     {
         await node.Runtime.BarrierAsync(context.CancellationToken);
-        if (_lookup.Look(space, put.Schedule.Name) is null)
+        if (await _lookup.TryFindAsync(space, put.Schedule.Name) is not var (view, revision, queue)
+            || !_guard.Sees(Caller.Of(context), space, in revision))
         {
             return (put, ApiErrors.Of(ResultCode.ScheduleNotFound, put.Schedule.Name));
         }
 
-        var (view, revision, queue) = await _lookup.FindAsync(space, put.Schedule.Name);
         var there = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs)
             .Of(view, in revision, queue);
         ScheduleMask.Merge(put.UpdateMask, put.Schedule, there.Spec);
@@ -350,7 +354,6 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         for (var i = 0; i < results.Length; i++)
         {
             if ((FieldValidator.Name($"names[{i}]", request.Names[i])
-                ?? await _guard.ValidateAsync(Caller.Of(context), space, request.Names[i], runs)
                 ?? RejectionOfDelete(space, request.Names[i], request.Versions.ElementAtOrDefault(i), owner))
                 is { } error)
             {
@@ -362,14 +365,14 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             }
         }
 
-        await SettledAsync(results, sound, space, i => request.Names[i], context, positions => new ChangeSchedules(
-            space, [.. positions.Select(i => (ReadOnlyMemory<byte>)Encoding.UTF8.GetBytes(request.Names[i]))], change)
-        {
-            Call = Caller.Of(context).Call,
-            Note = change == ScheduleChange.Pause ? request.Note : "",
-            Versions = request.Versions.Count == 0 ? [] : [.. positions.Select(i => request.Versions[i])],
-            VersionOwner = owner,
-        });
+        await SettledAsync(results, sound, space, i => request.Names[i], context, runs, positions =>
+            new ChangeSchedules(space, [.. positions.Select(i => Encoding.UTF8.GetBytes(request.Names[i]))], change)
+            {
+                Call = Caller.Of(context).Call,
+                Note = change == ScheduleChange.Pause ? request.Note : "",
+                Versions = request.Versions.Count == 0 ? [] : [.. positions.Select(i => request.Versions[i])],
+                VersionOwner = owner,
+            });
         return new ChangeSchedulesResponse { Results = { results } };
     }
 
@@ -389,18 +392,33 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             : node.Rejection;
 
     /// <summary>
-    /// Proposes schedule changes. Retries schedules that are still processing due occurrences or have too many affected
-    /// runs for one log entry.
+    /// Authorizes and proposes schedule changes. Retries schedules that are still processing due occurrences, have too
+    /// many affected runs for one log entry, or were changed after the authorization.
     /// </summary>
+    /// <param name="runs">Whether the change can cause a schedule's current definition to run.</param>
     private async Task SettledAsync(
         ScheduleResult[] results, List<int> positions, string space, Func<int, string> nameOf,
-        ServerCallContext context, Func<List<int>, Command> command)
+        ServerCallContext context, bool runs, Func<List<int>, Command> command)
     {
-        const int TriesMax = 100;
         for (var tries = 1; positions.Count > 0;)
         {
+            var restrictions = _guard.RestrictionsOf(Caller.Of(context), space, runs);
+            foreach (var i in positions.ToArray())
+            {
+                if (await _guard.ValidateAsync(Caller.Of(context), space, nameOf(i), runs) is { } denied)
+                {
+                    results[i] = new ScheduleResult { Error = denied.ToItem() };
+                    positions.Remove(i);
+                }
+            }
+
+            if (positions.Count == 0)
+            {
+                break;
+            }
+
             var isSettled = true;
-            var proposed = command(positions);
+            var proposed = command(positions) with { Restrictions = restrictions };
             var applied = await node.Runtime.ProposeAsync(Caller.Of(context).Text, proposed);
             ThrowIf(ApiErrors.Of(applied.Result.Code, space));
             var unsettled = new List<int>();
@@ -417,7 +435,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                     results[positions[i]] = new ScheduleResult { Error = rejection.ToItem() };
                 }
                 else if (result.Code == ResultCode.Partial
-                    || (result.Code == ResultCode.NotSettled && tries < TriesMax))
+                    || (result.Code is ResultCode.NotSettled or ResultCode.Overtaken && tries < TriesMax))
                 {
                     unsettled.Add(positions[i]);
                     isSettled &= result.Code == ResultCode.Partial;

@@ -25,8 +25,10 @@ internal sealed class ScheduleHistory(Replica node)
     /// <param name="place">The cursor to start from.</param>
     /// <param name="pageSize">The maximum number of changes.</param>
     /// <param name="epochUnixMs">The cluster's epoch.</param>
+    /// <param name="isShown">Selects the changes that the caller may see.</param>
     public async Task<ListScheduleChangesResponse> ListAsync(
-        string space, string name, SearchCursor place, int pageSize, long epochUnixMs)
+        string space, string name, SearchCursor place, int pageSize, long epochUnixMs,
+        Func<HistoricalChange, bool> isShown)
     {
         // Read one extra to find where the next page starts.
         var places = await FindAsync(space, name, place, pageSize + 1);
@@ -34,7 +36,8 @@ internal sealed class ScheduleHistory(Replica node)
         var (read, bytes) = (0, 0);
         foreach (var some in places.Take(pageSize).Chunk(ChangesPerStep).TakeWhile(_ => bytes <= PageBytesMax))
         {
-            foreach (var change in await ReadAsync(Array.ConvertAll(some, static change => change.Seq)))
+            var changes = await ReadAsync(Array.ConvertAll(some, static change => change.Seq));
+            foreach (var change in changes.Where(isShown))
             {
                 page.Changes.Add(ToMessage(change, epochUnixMs));
                 bytes += page.Changes[^1].CalculateSize();
@@ -124,9 +127,7 @@ internal sealed class ScheduleHistory(Replica node)
 
     private async Task<List<ChangeCursor>> FindAsync(string space, string name, SearchCursor place, int countMax)
     {
-        var from = place == default
-            ? ChangeCursor.Newest
-            : new ChangeCursor(place.First, place.Second, (int)Math.Min(place.Third, int.MaxValue));
+        var from = place == default ? ChangeCursor.Newest : new ChangeCursor(place.First, place.Second, place.Slot);
         if (name.Length > 0)
         {
             return [.. ChangesOf(space, name).Where(seq => seq <= from.Start).Take(countMax)
@@ -157,9 +158,9 @@ internal sealed class ScheduleHistory(Replica node)
 /// <summary>A schedule change and the revision that preceded it.</summary>
 internal sealed record HistoricalChange(JobRecord Record, RecordedChange Change, JobRecord Before)
 {
-    /// <summary>
-    /// The schedule's name. Only revision records store it, so a pause, resume or deletion takes it from the preceding
-    /// revision.
-    /// </summary>
-    public string Name => Encoding.UTF8.GetString((Record.Template is null ? Before : Record).Id.Span);
+    /// <summary>The revision that a put created, or to which a pause, resume or deletion applied.</summary>
+    public JobRecord Revision => Record.Template is null ? Before : Record;
+
+    /// <summary>The schedule's name. Only revision records store it.</summary>
+    public string Name => Encoding.UTF8.GetString(Revision.Id.Span);
 }

@@ -44,12 +44,16 @@ internal sealed class ScheduleLookup(Replica node)
             place = node.Host.Read(engine => engine.Schedules.List(
                 space is null ? null : RequestDefaults.NumberOf(engine, space), ScheduleFilter.All, place,
                 ReadTogetherMax, views));
-            foreach (var revision in await node.Readers.ReadJobsAsync([.. views.Select(static view => view.Revision)]))
+            var revisions = await node.Readers.ReadJobsAsync([.. views.Select(static view => view.Revision)]);
+            foreach (var (view, read) in views.Zip(revisions))
             {
-                // If the schedule was modified in the meantime, its old record may be gone.
-                if (revision.Template is { } template)
+                var revision = read.Template is not null
+                    ? read
+                    : (await ReadCurrentAsync(() => node.Host.Read(engine => engine.Schedules.Find(view.Seq))))
+                        ?.Revision;
+                if (revision?.Template is { } template)
                 {
-                    yield return (revision, ScheduleSpec.Parser.ParseFrom(template.Definition.Span));
+                    yield return (revision.Value, ScheduleSpec.Parser.ParseFrom(template.Definition.Span));
                 }
             }
         }
@@ -71,25 +75,12 @@ internal sealed class ScheduleLookup(Replica node)
         return [.. used];
     }
 
-    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> FindAsync(string space, string name)
-    {
-        for (var missing = 0L; ;)
-        {
-            var view = Look(space, name) ?? throw ApiErrors.Of(ResultCode.ScheduleNotFound, name)!.ToException();
-            ApiErrors.ThrowIf(view.Revision == missing
-                ? ApiErrors.Internal($"The record of schedule '{name}' cannot be read. Try another node.")
-                : null);
-            var revision = await node.Readers.ReadJobAsync(view.Revision);
+    public async Task<(ScheduleView View, JobRecord Revision, string Queue)> FindAsync(string space, string name) =>
+        await TryFindAsync(space, name) ?? throw ApiErrors.Of(ResultCode.ScheduleNotFound, name)!.ToException();
 
-            // If the schedule was modified in the meantime, its old record may be gone.
-            if (revision.Template is not null)
-            {
-                return (view, revision, node.Host.Read(engine => engine.Queues.Get(revision.Queue).Name));
-            }
-
-            missing = view.Revision;
-        }
-    }
+    /// <summary>Returns null when there is no such schedule.</summary>
+    public Task<(ScheduleView View, JobRecord Revision, string Queue)?> TryFindAsync(string space, string name) =>
+        ReadCurrentAsync(() => Look(space, name));
 
     /// <summary>The IDs of a schedule's unfinished runs. Only manually triggered runs require a store read.</summary>
     public async Task<string[]> ListRunsAsync(ScheduleView view)
@@ -170,6 +161,25 @@ internal sealed class ScheduleLookup(Replica node)
 
         page.NextPageToken = next == 0 ? "" : new SearchCursor(0, next).ToToken();
         return page;
+    }
+
+    // If a schedule is modified while it is read, its old record may be gone. Looks it up again in that case.
+    private async Task<(ScheduleView View, JobRecord Revision, string Queue)?> ReadCurrentAsync(
+        Func<ScheduleView?> look)
+    {
+        for (var missing = 0L; look() is { } view; missing = view.Revision)
+        {
+            ApiErrors.ThrowIf(view.Revision == missing
+                ? ApiErrors.Internal($"The schedule record {missing} cannot be read. Try another node.")
+                : null);
+            var revision = await node.Readers.ReadJobAsync(view.Revision);
+            if (revision.Template is not null)
+            {
+                return (view, revision, node.Host.Read(engine => engine.Queues.Get(revision.Queue).Name));
+            }
+        }
+
+        return null;
     }
 
     private async Task<List<Schedule>> ReadAsync(

@@ -20,20 +20,25 @@ internal static class BackupFile
     /// Restores a backup into an empty directory, from which the node bootstraps a new, paused cluster. On failure the
     /// directory is left empty.
     /// </summary>
-    /// <returns>A human-readable summary of the backup.</returns>
+    /// <returns>A human-readable summary of the backup, and the API tokens that the new cluster has.</returns>
     /// <exception cref="InvalidDataException">The backup cannot be used.</exception>
     /// <exception cref="DataDirectoryException">The directory cannot be used.</exception>
-    public static string Restore(string file, string path, DateTimeOffset now, bool isOpen = false)
+    public static (string Summary, IReadOnlyList<Token> Tokens) Restore(
+        string file, string path, DateTimeOffset now, bool isOpen = false)
     {
         using var backup = new BackupReader(file);
         ThrowIfUnfit(file, backup, now);
         using var directory = DataDirectory.OpenNew(path);
+        IReadOnlyList<Token> tokens = [];
         try
         {
             CopyFiles(backup, directory);
             ClusterSeeder.Begin(directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.Change(
-                directory.Path, part, engine => engine.ContinueAs(
-                    directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, isOpen)));
+                directory.Path, part, engine =>
+                {
+                    engine.ContinueAs(directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, isOpen);
+                    tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
+                }));
             directory.Restored(directory.ClusterId!.Value);
         }
         catch
@@ -43,11 +48,12 @@ internal static class BackupFile
         }
 
         var head = backup.Head;
-        return string.Create(
+        var summary = string.Create(
             CultureInfo.InvariantCulture,
             $"Restored the backup of cluster '{head.Cluster}' from "
             + $"{head.Clock.ToDateTimeOffset():yyyy-MM-dd HH:mm:ss}Z with "
             + $"{head.UnfinishedJobs:N0} unfinished jobs into '{directory.Path}'.");
+        return (summary, tokens);
     }
 
     private static void ThrowIfUnfit(string file, BackupReader backup, DateTimeOffset now)

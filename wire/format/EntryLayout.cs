@@ -3,8 +3,8 @@ namespace Sched.Wire.Format;
 /// <summary>
 /// Layout of a log entry, with sizes in bytes: <c>version 1 | clock rewinds 1 | feature level 2 | length 4 | term 8 |
 /// clock ms 8 | count 4 | count x command | CRC-32C 4</c>. Layout of a command: <c>tag 1 | proposal id 8 | caller index
-/// varint | caller name? | fields</c>. A caller's name is written inline at its first occurrence, so that an entry can
-/// be written in one pass.
+/// varint | caller name? | fields | restrictions?</c>. A caller's name is written inline at its first occurrence, so
+/// that an entry can be written in one pass.
 /// </summary>
 internal static class EntryLayout
 {

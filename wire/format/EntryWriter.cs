@@ -61,10 +61,13 @@ public sealed class EntryWriter
         _buffer.LengthMax = BytesMax - Crc32C.Size - bytesLeft;
         try
         {
-            _buffer.WriteByte((byte)CommandLayout.TagOf(command));
+            var isRestricted = command.Restrictions != default;
+            var tag = (byte)CommandLayout.TagOf(command);
+            _buffer.WriteByte(isRestricted ? (byte)(tag | RestrictionsLayout.TagBit) : tag);
             _buffer.WriteUInt64(proposalId);
             WriteCaller(caller);
             CommandLayout.Write(_buffer, command);
+            if (isRestricted) { RestrictionsLayout.Write(_buffer, command.Restrictions); }
             Count++;
             return isAdded = true;
         }

@@ -26,6 +26,9 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
         remove { }
     }
 
+    /// <summary>Delays each entry, so that a test can overlap requests. Entries must be released in order.</summary>
+    public Func<Task>? Delay { get; set; }
+
     public long LeaderTerm { get; private set; } = -1;
 
     public long QuorumContactAt => silence.GetTimestamp();
@@ -65,6 +68,7 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
     /// </summary>
     public async Task<ProposalOutcome> ProposeAsync(ReadOnlyMemory<byte> entry, long term, object context)
     {
+        await (Delay?.Invoke() ?? Task.CompletedTask);
         engine.Apply(++_index, term, new ReadOnlySequence<byte>(entry), context);
 
         // Yield, so that the leader handles the effects of this entry before it builds the next entry.

@@ -1,9 +1,13 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http.Extensions;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.TestHost;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sched.Engine;
@@ -11,6 +15,7 @@ using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server;
 using Sched.Server.Health;
+using Sched.Server.Http;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
 using Sched.Server.Output;
@@ -50,7 +55,10 @@ internal sealed class TestNode : IAsyncDisposable
     private readonly ILoggerFactory _loggers;
     private TaskCompletionSource _changed = NewChange();
 
-    public TestNode(TestClock clock, ILoggerFactory loggers)
+    /// <param name="clock">The node's clock.</param>
+    /// <param name="loggers">Disposed with the node.</param>
+    /// <param name="needsTokens">Whether callers must present an API token.</param>
+    public TestNode(TestClock clock, ILoggerFactory loggers, bool needsTokens = false)
     {
         _clock = clock;
         _loggers = loggers;
@@ -63,7 +71,7 @@ internal sealed class TestNode : IAsyncDisposable
         // even while the test is paused at a breakpoint.
         var silence = new TestClock(clock.GetUtcNow());
         _log = new MemoryLog(Name, _engine, silence);
-        var self = new LocalNode(NewSettings(), Name, clock, loggers);
+        var self = new LocalNode(NewSettings(needsTokens), Name, clock, loggers);
         var clusterId = Guid.NewGuid();
         _status = new NodeStatus(new NodeAlerts(Name, clock, loggers.CreateLogger<NodeAlerts>()), new DiskState(clock));
         _peers = new PeerTable(self.Settings, clock, tls: null) { ClusterId = () => clusterId };
@@ -102,6 +110,24 @@ internal sealed class TestNode : IAsyncDisposable
 
     /// <summary>Returns a call invoker for a client or a worker.</summary>
     public CallInvoker Connect() => _channel.CreateCallInvoker();
+
+    /// <summary>Returns a call invoker with the permissions of the admin socket.</summary>
+    public CallInvoker ConnectAsAdministrator() =>
+        _web.Services.GetRequiredService<InProcessInvoker>().From(address: null, isAdministrator: true);
+
+    /// <summary>Returns a client for the HTTP API.</summary>
+    [SuppressMessage("Reliability", "CA2000", Justification = "The client disposes its handler.")]
+    public HttpClient ConnectHttp() => new(_web.GetTestServer().CreateHandler(static context =>
+        context.Features.Get<IHttpRequestFeature>()!.RawTarget = context.Request.GetEncodedPathAndQuery()))
+    {
+        BaseAddress = _web.GetTestServer().BaseAddress,
+    };
+
+    public MemoryLog Log => _log;
+
+    /// <summary>Commits a command without the validation of an RPC.</summary>
+    public Task ProposeAsync(Command command) =>
+        _node.Scheduler.RunAsync(() => _node.Runtime.ProposeAsync(Name, command));
 
     /// <summary>How long a wait may go without any state change before it times out.</summary>
     public TimeSpan WaitTimeout { get; set; } = TimeSpan.FromSeconds(30);
@@ -171,12 +197,12 @@ internal sealed class TestNode : IAsyncDisposable
 
     private static TaskCompletionSource NewChange() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private static NodeSettings NewSettings()
+    private static NodeSettings NewSettings(bool needsTokens)
     {
         var nowhere = new IPEndPoint(IPAddress.None, 0);
         return new NodeSettings
         {
-            NeedsTokens = false,
+            NeedsTokens = needsTokens,
             Name = Name,
             Cluster = Name,
             DataDirectory = "",
@@ -196,6 +222,7 @@ internal sealed class TestNode : IAsyncDisposable
             _log, _engine, scheduler, _clock, store, () => (ulong)random.NextInt64(),
             new LeaderOptions
             {
+                NeedsTokens = self.Settings.NeedsTokens,
                 NewClusterId = () => clusterId,
                 Calendar = new ScheduleCalendar(InstalledZones.Own),
                 NextBulkStep = change => new BulkSearch(_node).NextAsync(change),

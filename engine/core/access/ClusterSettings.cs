@@ -3,7 +3,17 @@ namespace Sched.Engine;
 /// <summary>
 /// Sets a cluster setting that is opaque to the engine, such as dashboard login options. An empty value removes it.
 /// </summary>
-public sealed record PutSetting(string Name, ReadOnlyMemory<byte> Value) : Command;
+public sealed record PutSetting(string Name, ReadOnlyMemory<byte> Value) : Command
+{
+    /// <summary>
+    /// The <see cref="HashOf"/> of the value to replace; null to replace any value. If the setting has another value,
+    /// the result is <see cref="ResultCode.Overtaken"/>.
+    /// </summary>
+    public ulong? Replaces { get; init; }
+
+    /// <summary>Identifies a setting's value. An absent setting has an empty value.</summary>
+    public static ulong HashOf(ReadOnlyMemory<byte> value) => ContentHash.Hash(value.Span);
+}
 
 /// <summary>The cluster settings stored by <see cref="PutSetting"/>.</summary>
 internal sealed class ClusterSettings : ISnapshotPart
@@ -23,6 +33,11 @@ internal sealed class ClusterSettings : ISnapshotPart
         if (!CommandBounds.Hold(put) || (isNew && _all.Count == Limits.SettingsMax))
         {
             return Result.Of(ResultCode.OutOfBounds);
+        }
+
+        if (put.Replaces is { } expected && expected != PutSetting.HashOf(Find(put.Name)))
+        {
+            return Result.Of(ResultCode.Overtaken);
         }
 
         if (put.Value.IsEmpty)

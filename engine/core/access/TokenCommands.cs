@@ -18,7 +18,7 @@ public sealed record Token(long Number, string Name, ReadOnlyMemory<byte> Hash, 
 
 /// <summary>
 /// Creates an API token. Each name may have two tokens, to allow rotation without downtime. Logins, one per browser,
-/// are limited separately: at that limit, a new login evicts the oldest.
+/// are limited separately: at that limit, a new login evicts the oldest. So does an API token in a full table.
 /// </summary>
 public sealed record CreateToken(string Name, ReadOnlyMemory<byte> Hash, ReadOnlyMemory<byte> Grants) : Command
 {

@@ -10,6 +10,8 @@ internal sealed class TokenTable : ISnapshotPart
     /// <summary>All tokens, oldest first. Copy-on-write, so readers may keep an old list.</summary>
     public IReadOnlyList<Token> All { get; private set; } = [];
 
+    public bool Contains(long number) => All.Any(token => token.Number == number);
+
     /// <summary>Creates a token and returns its ID in the result.</summary>
     public Result Create(CreateToken create)
     {
@@ -26,7 +28,7 @@ internal sealed class TokenTable : ISnapshotPart
         }
 
         // The token that was used to log in may have been revoked while this command was in flight.
-        if (create.OpenedBy > 0 && All.All(token => token.Number != create.OpenedBy))
+        if (create.OpenedBy is > 0 and var opener && !Contains(opener))
         {
             return Result.Of(ResultCode.TokenNotFound);
         }
@@ -34,7 +36,11 @@ internal sealed class TokenTable : ISnapshotPart
         Token[] alike = [.. All.Where(
             token => token.Name == create.Name && token.OpenedBy is null == create.OpenedBy is null)];
         var isFull = alike.Length == (create.OpenedBy is null ? Limits.TokensPerName : Limits.LoginsPerName);
-        var replaced = isFull && create.OpenedBy is not null ? alike[0] : null;
+
+        // Any token can create logins, so logins must not keep an administrator from creating an API token.
+        var replaced = create.OpenedBy is not null ? (isFull ? alike[0] : null)
+            : !isFull && All.Count == Limits.TokensMax ? All.FirstOrDefault(static token => token.OpenedBy is not null)
+            : null;
         if (replaced is null && (isFull || All.Count == Limits.TokensMax))
         {
             return Result.Of(ResultCode.TooManyTokens);
@@ -65,6 +71,8 @@ internal sealed class TokenTable : ISnapshotPart
             !ended.Contains(token.Number) && !(token.OpenedBy is { } opener && ended.Contains(opener)))];
         return before - All.Count;
     }
+
+    public void RevokeLogins() => All = [.. All.Where(static token => token.OpenedBy is null)];
 
     public void SerializeFields(ref SnapshotFields fields)
     {

@@ -16,6 +16,9 @@ public sealed record OpenBatch(string Namespace, NewJob Batch) : Command
     /// job. A run's batch uses the run's ID as its name and has no follow-up templates of its own.
     /// </summary>
     public long Run { get; init; }
+
+    /// <summary>Whether a follow-up of the batch, or of its run, is a command job.</summary>
+    public bool HasCommand { get; init; }
 }
 
 /// <summary>Closes a batch, so that it completes when its last job finishes.</summary>

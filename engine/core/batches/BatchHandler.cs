@@ -50,7 +50,7 @@ internal sealed class BatchHandler(
             return Result.Of(ResultCode.TooManyBatches);
         }
 
-        return run >= 0 ? OpenForRun(open, space, name, in runs.Sides.Peek(run).Terms) : Open(open.Batch, space, name);
+        return run >= 0 ? OpenForRun(open, space, name, in runs.Sides.Peek(run).Terms) : Open(open, space, name);
     }
 
     public Result Close(CloseBatch close)
@@ -105,8 +105,9 @@ internal sealed class BatchHandler(
 
     // Opening a batch counts as a submission. Reserve quota for its follow-up jobs now, so that they cannot be rejected
     // later.
-    private Result Open(in NewJob asked, NamespaceState space, string name)
+    private Result Open(OpenBatch open, NamespaceState space, string name)
     {
+        var asked = open.Batch;
         var (onFinishBytes, onSuccessBytes) = (asked.Spec.OnDead.Length, asked.Spec.OnSuccess.Length);
         var capacity = space.CapacityForSubmit(
             Math.Sign(onFinishBytes) + Math.Sign(onSuccessBytes), onFinishBytes + onSuccessBytes, entry.SteadyMs);
@@ -130,6 +131,7 @@ internal sealed class BatchHandler(
         {
             OpenedBy = entry.Caller,
             OpenedMs = entry.ClockMs,
+            HasCommand = open.HasCommand,
             OnFinish = BatchFollowUp.Of(onFinishBytes > 0, onFinishBytes),
             OnSuccess = BatchFollowUp.Of(onSuccessBytes > 0, onSuccessBytes),
         });
@@ -143,6 +145,7 @@ internal sealed class BatchHandler(
         {
             OpenedBy = entry.Caller,
             OpenedMs = entry.ClockMs,
+            HasCommand = open.HasCommand,
             FirstJob = open.Run,
             FirstQueue = queues[terms.Queue].Name,
             Members = 1,
@@ -157,6 +160,9 @@ internal sealed class BatchHandler(
     {
         var hasNamespace = queues.TryFindNamespace(spaceName, out var space);
         missing = hasNamespace ? ResultCode.BatchNotFound : ResultCode.NamespaceNotFound;
-        return hasNamespace ? batches.Index.Find(space!.Number, Encoding.UTF8.GetBytes(name)) : null;
+        return hasNamespace && batches.Index.Find(space!.Number, Encoding.UTF8.GetBytes(name)) is { } batch
+            && !entry.Restrictions.IsUnchecked(batch.Number)
+            ? batch
+            : null;
     }
 }

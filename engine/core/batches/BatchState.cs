@@ -17,6 +17,10 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     public BatchStage Stage { get; set; } = BatchStage.Open;
     public string OpenedBy { get; init; } = "";
     public long OpenedMs { get; init; }
+
+    /// <summary>See <see cref="OpenBatch.HasCommand"/>.</summary>
+    public bool HasCommand { get; init; }
+
     public long AddedMs { get; set; }
     public long DoneMs { get; set; }
 
@@ -100,6 +104,9 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     /// <summary>Whether the batch can no longer change.</summary>
     public bool IsFinal => IsIdle && !HasFailed && Dead == 0;
 
+    /// <summary>Whether a change to one of the batch's jobs could start a command job.</summary>
+    public bool MayStartCommand => HasCommand && Stage != BatchStage.Cancelled && !IsFinal;
+
     /// <summary>
     /// When the batch is removed, on the steady clock; 0 for never. A batch is kept at least as long as its jobs.
     /// </summary>
@@ -154,6 +161,7 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
         Stage = Stage,
         OpenedBy = OpenedBy,
         OpenedMs = OpenedMs,
+        HasCommand = HasCommand,
         AddedMs = AddedMs,
         DoneMs = DoneMs,
         FirstJob = FirstJob,

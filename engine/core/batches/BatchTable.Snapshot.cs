@@ -33,6 +33,7 @@ internal sealed partial class BatchTable : ISnapshotPart
         Stage = fields.Pass(batch.Stage),
         OpenedBy = fields.Pass(batch.OpenedBy),
         OpenedMs = fields.Pass(batch.OpenedMs),
+        HasCommand = fields.Pass(batch.HasCommand),
         AddedMs = fields.Pass(batch.AddedMs),
         DoneMs = fields.Pass(batch.DoneMs),
         EndedMs = fields.Pass(batch.EndedMs),

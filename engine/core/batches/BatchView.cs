@@ -22,6 +22,9 @@ public sealed record BatchView(long Number, uint Namespace, string Name)
 
     public long OpenedMs { get; init; }
 
+    /// <summary>See <see cref="OpenBatch.HasCommand"/>.</summary>
+    public bool HasCommand { get; init; }
+
     /// <summary>When the newest job was added; 0 if there is none.</summary>
     public long AddedMs { get; init; }
 

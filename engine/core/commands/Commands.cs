@@ -4,7 +4,10 @@ namespace Sched.Engine;
 /// A command in a log entry. It is decoded once, is immutable, and points into the entry's buffer. All times are in ms
 /// since the cluster epoch.
 /// </summary>
-public abstract record Command;
+public abstract record Command
+{
+    public Restrictions Restrictions { get; init; }
+}
 
 /// <summary>The header of a log entry.</summary>
 /// <param name="Index">The entry's position in the log.</param>

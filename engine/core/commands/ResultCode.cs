@@ -163,4 +163,15 @@ public enum ResultCode : byte
 
     /// <summary>The queue cannot change its ordering, because it has unfinished jobs or blocked keys.</summary>
     OrderingInUse = 58,
+
+    /// <summary>
+    /// The schedule or setting has changed since the leader authorized the request. Authorize the request again.
+    /// </summary>
+    Overtaken = 59,
+
+    /// <summary>See <see cref="Restrictions.WithoutCommands"/>.</summary>
+    CommandRoleRequired = 60,
+
+    /// <summary>See <see cref="Restrictions.Token"/>.</summary>
+    TokenRevoked = 61,
 }

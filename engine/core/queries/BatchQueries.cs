@@ -19,6 +19,9 @@ public sealed class BatchQueries
     /// <summary>The name of the batch to which a run belongs; empty for none.</summary>
     public string NameOf(long seq) => _batches.BatchOf(seq)?.Name ?? "";
 
+    /// <summary>Whether a change to a run could start a command job that follows the run's batch.</summary>
+    public bool MayStartCommand(long seq) => _batches.BatchOf(seq) is { MayStartCommand: true };
+
     /// <summary>Counts the batches of a namespace that are neither done nor cancelled.</summary>
     public int CountLive(uint space) => _batches.Index.CountUnfinished(space);
 

@@ -12,6 +12,9 @@ public sealed class RunQueries
 
     public long LiveCount => _runs.Live.Count;
 
+    /// <summary>The newest sequence number of a job, a batch or a schedule change.</summary>
+    public long LastSeq => _runs.LastSeq;
+
     public bool IsLive(long seq) => _runs.IsLive(seq);
 
     /// <summary>

@@ -54,6 +54,9 @@ public readonly record struct JobRecord
         Ticket.Create(Seq, Queue, FirstDueMs, Spec.Priority, Spec.SizeClass, TicketKind.Job, IsPlain)
             .With(DueMs <= SubmittedMs ? DueTimeBase.Now : DueIsDelay ? DueTimeBase.Delay : DueTimeBase.Date);
 
+    /// <summary>Whether this is a job of the namespace whose ID is derived from its sequence number.</summary>
+    public bool HasGeneratedIdIn(uint space) => Id.IsEmpty && Change is null && Namespace == space;
+
     /// <summary>A deep copy, so that a larger shared buffer is not kept alive.</summary>
     public JobRecord Copy() => this with
     {

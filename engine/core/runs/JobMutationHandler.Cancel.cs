@@ -15,9 +15,12 @@ internal sealed partial class JobMutationHandler
         var answers = new ItemResult[cancel.Jobs.Length];
         for (var i = 0; i < answers.Length; i++)
         {
-            answers[i] = lookup.TryFindById(space.Number, cancel.Jobs[i].Id.Span, out var seq)
-                ? Cancel(seq, cancel.Force)
-                : new ItemResult(ResultCode.JobNotFound);
+            // Cancelling a run that has opened a batch cancels the batch, which drops its follow-ups.
+            answers[i] = !lookup.TryFindById(space.Number, cancel.Jobs[i].Id.Span, out var seq)
+                ? new ItemResult(ResultCode.JobNotFound)
+                : IsProtected(seq) && history.Batches.OfRun(seq) is null
+                    ? new ItemResult(ResultCode.CommandRoleRequired)
+                : Cancel(seq, cancel.Force);
         }
 
         return new Result(ResultCode.Done, answers, []);
@@ -45,6 +48,11 @@ internal sealed partial class JobMutationHandler
         if (isHeld && !terms.YieldsTo(cancel.Owner))
         {
             return Result.Of(ResultCode.NotYourKey);
+        }
+
+        if (isHeld && IsProtected(holder))
+        {
+            return Result.Of(ResultCode.CommandRoleRequired);
         }
 
         var capacity = isHeld
@@ -105,7 +113,7 @@ internal sealed partial class JobMutationHandler
         List<long> seqs = [holder];
         for (var seq = holder; runs.Successions.TryFindOlder(seq, out var takeover); seq = takeover.Older)
         {
-            if (takeover.Terms.YieldsTo(owner))
+            if (takeover.Terms.YieldsTo(owner) && !IsProtected(takeover.Older))
             {
                 seqs.Add(takeover.Older);
             }

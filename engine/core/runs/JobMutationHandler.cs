@@ -39,7 +39,7 @@ internal sealed partial class JobMutationHandler(
         {
             if (lookup.TryFindById(space.Number, jobs[i].Id.Span, out var seq) && lookup.TryShow(seq, out _))
             {
-                var code = change(space, seq);
+                var code = IsProtected(seq) ? ResultCode.CommandRoleRequired : change(space, seq);
                 answers[i] = lookup.Show(seq) with { Code = code };
             }
             else
@@ -159,6 +159,8 @@ internal sealed partial class JobMutationHandler(
         moves.PutInPlace(slot);
         return ResultCode.Done;
     }
+
+    private bool IsProtected(long seq) => entry.Restrictions.Protects(history.Batches.BatchOf(seq));
 
     private bool IsLeased(long seq) => runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased;
 

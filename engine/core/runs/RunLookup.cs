@@ -17,17 +17,18 @@ internal sealed partial class RunLookup(
 {
     /// <summary>
     /// Resolves a client's job ID to a sequence number. May succeed even if the job is already past its retention.
+    /// Does not find a job that was submitted after the request was authorized.
     /// </summary>
     public bool TryFindById(uint space, ReadOnlySpan<byte> id, out long seq)
     {
         if (JobIds.TryGetSeq(id, out seq))
         {
-            return TryGetJob(seq, out var job) && job.Namespace == space && job.Id.IsEmpty;
+            return !entry.Restrictions.IsUnchecked(seq) && TryGetJob(seq, out var job) && job.HasGeneratedIdIn(space);
         }
 
         var isFound = TryFindByName(JobIds.KeyOf(entry.HashKey, space, id), id, out var name);
         seq = name.Seq;
-        return isFound;
+        return isFound && !entry.Restrictions.IsUnchecked(seq);
     }
 
     /// <summary>

@@ -68,6 +68,12 @@ internal sealed partial class ScheduleHandler
 
     private ItemResult Put(NamespaceState space, in ScheduleSpec spec, string queueName, ChangeAuthor by)
     {
+        if (schedules.TryGetSlotByName(NumberOf(space, in spec), out var known)
+            && entry.Restrictions.IsUnchecked(schedules[known].Revision))
+        {
+            return new ItemResult(ResultCode.Overtaken);
+        }
+
         var result = PutDefinition(space, in spec, queueName, by);
         if (spec.Version == 0 || result.Code is not (ResultCode.Done or ResultCode.Duplicate))
         {

@@ -44,6 +44,11 @@ internal sealed partial class ScheduleHandler(
         }
 
         var isKnown = schedules.TryGetSlotByName(JobIds.KeyNumberOf(entry.HashKey, space.Number, name), out var slot);
+        if (isKnown && entry.Restrictions.IsUnchecked(schedules[slot].Revision))
+        {
+            return new ItemResult(ResultCode.Overtaken);
+        }
+
         var capacity = isKnown
             ? queues.Versions.CapacityForRow(space, in version, isRemoval: true)
             : queues.Versions.CapacityFor(space, in version);

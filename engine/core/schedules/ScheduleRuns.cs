@@ -36,6 +36,11 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         }
 
         ref readonly var row = ref schedules.Peek(slot);
+        if (entry.Restrictions.IsUnchecked(row.Revision))
+        {
+            return new ItemResult(ResultCode.Overtaken);
+        }
+
         if (!row.HasCapacity)
         {
             return new ItemResult(ResultCode.InvalidState, row.OldestRun);

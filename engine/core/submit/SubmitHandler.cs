@@ -141,6 +141,12 @@ internal sealed partial class SubmitHandler(
             return rejection;
         }
 
+        if (claim.Replaced > 0 && history.Batches.BatchOf(claim.Replaced) is var other && other != batch
+            && entry.Restrictions.Protects(other))
+        {
+            return new ItemResult(ResultCode.CommandRoleRequired);
+        }
+
         var found = queues.FindOrCreate(space, queueName, out var queue);
         if (found != ResultCode.Done)
         {
@@ -173,9 +179,10 @@ internal sealed partial class SubmitHandler(
         return result;
     }
 
-    private static ResultCode CapacityIn(BatchState? batch) => batch switch
+    private ResultCode CapacityIn(BatchState? batch) => batch switch
     {
         null => ResultCode.BatchNotFound,
+        _ when entry.Restrictions.IsUnchecked(batch.Number) => ResultCode.BatchNotFound,
         { TakesJobs: false } => ResultCode.BatchDone,
         { Members: >= Limits.JobsPerBatch } => ResultCode.BatchFull,
         _ => ResultCode.Done,

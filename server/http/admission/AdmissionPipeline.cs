@@ -39,9 +39,10 @@ internal static class AdmissionPipeline
         Map(RequestKind.HttpApi, branch => branch.Run(transcoder.HandleAsync));
         Map(RequestKind.Ping, branch => branch.Run(transcoder.HandleAsync));
         Map(RequestKind.Health, branch => branch.UseRouting().UseEndpoints(mapHealth));
-        Map(RequestKind.Metrics, branch => branch.UseRouting().UseEndpoints(routes => routes.Map(
-            "/metrics", context => services.GetRequiredService<MetricsEndpoint>().WriteAsync(context))));
-        Map(RequestKind.Dashboard, DashboardHost.Use);
+        Map(RequestKind.Metrics, branch => branch.UseInternalErrorAlert("metrics").UseRouting().UseEndpoints(
+            routes => routes.Map(
+                "/metrics", context => services.GetRequiredService<MetricsEndpoint>().WriteAsync(context))));
+        Map(RequestKind.Dashboard, branch => DashboardHost.Use(branch.UseInternalErrorAlert("dashboard")));
 
         void Map(RequestKind kind, Action<IApplicationBuilder> branch) =>
             application.MapWhen(context => RequestClass.Of(context).Kind == kind, branch);

@@ -63,6 +63,11 @@ internal sealed class JobCondition
     /// <summary>Whether only jobs that block their key match. <see cref="Matches"/> does not check this.</summary>
     public bool IsOfBlocking => _filter.Blocking;
 
+    /// <summary>
+    /// Whether jobs that could start a command job are excluded. <see cref="Matches"/> does not check their batches.
+    /// </summary>
+    public bool IsWithoutCommands => _filter.WithoutCommands;
+
     /// <summary>The only state in which unfinished jobs match; null if there are several, or none.</summary>
     public RunState? OnlyLiveState =>
         int.IsPow2(States & LiveStates) ? (RunState)int.Log2(States & LiveStates) : null;

@@ -80,6 +80,11 @@ internal sealed class JobSearch
         Place = isPast ? AfterList(place.List) : next ?? AfterList(place.List);
 
         found.RemoveAll(job => !_condition.Matches(in job));
+        if (_condition.IsWithoutCommands)
+        {
+            _node.Host.Locked(engine => found.RemoveAll(job => engine.Batches.MayStartCommand(job.Job.Seq)));
+        }
+
         if (_condition.NeedsPrefetchState)
         {
             found.RemoveAll(job => !_condition.IsOfLease(PrefetchedJobs.Contains(_node, job.Run)));

@@ -318,7 +318,8 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
     {
         var alerts = _status.Alerts;
         var errors = new ErrorTranslator(
-            alerts.ReportCorruption, self.Time, self.Loggers.CreateLogger<ErrorTranslator>());
+            alerts.ReportCorruption, alerts.InternalErrors.Report, self.Time,
+            self.Loggers.CreateLogger<ErrorTranslator>());
         var tokens = new TokenLookup(_replica);
         var authenticator = new Authenticator(
             _replica, tokens, _route, new AuthFailureTracker(Process.Clock, NullLogger<AuthFailureTracker>.Instance));

@@ -5,8 +5,8 @@ namespace Sched.Wire.Format;
 
 /// <summary>
 /// Binary layouts of the API token and setting commands. CreateToken: <c>name | hash | grants | opened by varint</c>.
-/// RevokeTokens: <c>name | token ID varint</c>. PutSetting: <c>name | value</c>. The "opened by" field is 0 if the
-/// token is not a dashboard login, and otherwise CreateToken.OpenedBy + 1.
+/// RevokeTokens: <c>name | token ID varint</c>. PutSetting: <c>name | value | has hash 1 | replaced hash 8?</c>. The
+/// "opened by" field is 0 if the token is not a dashboard login, and otherwise CreateToken.OpenedBy + 1.
 /// </summary>
 internal static class TokenLayouts
 {
@@ -28,6 +28,8 @@ internal static class TokenLayouts
     {
         output.WriteString(command.Name);
         output.WriteBytes(command.Value.Span);
+        output.WriteBool(command.Replaces is not null);
+        if (command.Replaces is { } hash) { output.WriteUInt64(hash); }
     }
 
     public static CreateToken ReadCreate(ref ByteReader input) =>
@@ -37,7 +39,10 @@ internal static class TokenLayouts
         };
 
     public static PutSetting ReadSetting(ref ByteReader input) =>
-        new(input.ReadString("name"), input.ReadBytes("value"));
+        new(input.ReadString("name"), input.ReadBytes("value"))
+        {
+            Replaces = input.ReadBool("has hash") ? input.ReadUInt64("replaced hash") : null,
+        };
 
     public static RevokeTokens ReadRevoke(ref ByteReader input) =>
         new(input.ReadString("name"), input.ReadVarint64("number"));

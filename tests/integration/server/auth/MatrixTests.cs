@@ -8,7 +8,7 @@ using Xunit;
 namespace Sched.Tests.Integration.Access;
 
 /// <summary>Tests every RPC with every role, in two namespaces, on the leader and a follower.</summary>
-public sealed class MatrixTests(AuthCluster cluster) : IClassFixture<AuthCluster>
+public sealed partial class MatrixTests(AuthCluster cluster) : IClassFixture<AuthCluster>
 {
     // The roles that each role includes, as documented in docs/operate/authentication.md.
     private static readonly Dictionary<Role, Role[]> Contained = new()
@@ -71,6 +71,16 @@ public sealed class MatrixTests(AuthCluster cluster) : IClassFixture<AuthCluster
         }
     }
 
+    // Whether the roles allow an RPC in their own namespace, and in another.
+    private static (bool IsAllowed, bool IsElsewhere) AccessTo(
+        Google.Protobuf.Reflection.MethodDescriptor method, Role[] contained, bool isOfCluster)
+    {
+        var needs = method.GetOptions().GetExtension(AccessExtensions.Access);
+        var isAllowed = needs.RequiredRole == Role.Unspecified || contained.Contains(needs.RequiredRole)
+            || (needs.OwnerRole != Role.Unspecified && contained.Contains(needs.OwnerRole));
+        return (isAllowed, isAllowed && (needs.ClusterScoped || isOfCluster));
+    }
+
     // Calls every RPC on the leader and a follower, in two namespaces. Returns a description of each call that was
     // wrongly allowed or denied.
     private async Task<List<string>> TryAsync(string who, string secret, Role[] contained, bool isOfCluster)
@@ -84,10 +94,7 @@ public sealed class MatrixTests(AuthCluster cluster) : IClassFixture<AuthCluster
         await cluster.SettledAsync();
         foreach (var method in PublicCalls.All.Where(static method => method.Name != "Logout"))
         {
-            var needs = method.GetOptions().GetExtension(AccessExtensions.Access);
-            var isAllowed = needs.RequiredRole == Role.Unspecified || contained.Contains(needs.RequiredRole)
-                || (needs.OwnerRole != Role.Unspecified && contained.Contains(needs.OwnerRole));
-            var isElsewhere = isAllowed && (needs.ClusterScoped || isOfCluster);
+            var (isAllowed, isElsewhere) = AccessTo(method, contained, isOfCluster);
             foreach (var (node, space, expected) in new[]
             {
                 (leader, AuthCluster.Shop, isAllowed), (follower, AuthCluster.Shop, isAllowed),

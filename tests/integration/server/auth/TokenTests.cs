@@ -429,7 +429,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
 
         var made = await browser.CreateTokenAsync("made-by-login", V1.Role.Read, AuthCluster.Shop);
 
-        Assert.Equal(login.Token.Id, made.Token.CreatedByLogin);
+        Assert.Equal(["anna"], made.Token.DerivedFrom);
         var revoked = await cluster.Admin.Tokens().RevokeTokensAsync(
             new() { Name = "anna", Id = login.Token.Id }, cancellationToken: Stop);
         Assert.Equal("made-by-login", Assert.Single(revoked.DerivedTokens).Name);

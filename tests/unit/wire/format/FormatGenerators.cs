@@ -319,7 +319,8 @@ public static class FormatGenerators
         from space in Text from name in Text from data in Bytes from day in Int from revision in Gen.Choose(-1, 300)
             select (Command)new PutCalendar(space, name, data) { LastDay = day, Revision = revision },
         from space in Text from name in Text select (Command)new DeleteCalendar(space, name),
-        from name in Text from value in Bytes select (Command)new PutSetting(name, value),
+        from name in Text from value in Bytes from hash in ULong from hasHash in Bool
+            select (Command)new PutSetting(name, value) { Replaces = hasHash ? hash : null },
         from name in Text from number in Long select (Command)new RevokeTokens(name, number),
         from key in AlertKey from since in Long from count in Long from cause in Text from until in Long
             select (Command)new ChangeAlerts(
@@ -345,7 +346,11 @@ public static class FormatGenerators
             select (Command)new BulkStep(change, step, runs, place),
         from space in Text from id in Text select (Command)new StopBulkOperation(space, id),
         from space in Text from name in Bytes from hash in Long
-            select (Command)new OpenBatch(space, new NewJob { Id = name, ContentHash = (ulong)hash }) { Run = hash },
+            select (Command)new OpenBatch(space, new NewJob { Id = name, ContentHash = (ulong)hash })
+            {
+                Run = hash,
+                HasCommand = hash % 2 == 0,
+            },
         from space in Text from name in Text select (Command)new CloseBatch(space, name),
         from space in Text from name in Text select (Command)new AcceptBatch(space, name),
         from action in Gen.Elements(Enum.GetValues<AuditAction>()) from name in Text
@@ -424,7 +429,17 @@ public static class FormatGenerators
         from id in ULong
         from caller in Gen.Elements("", "anna", "bert", "größe")
         from command in Gen.OneOf(EachCommand)
-        select new Proposal(id, caller, command);
+        from seq in Long
+        from flags in Gen.Choose(0, 7)
+        select new Proposal(id, caller, command with
+        {
+            Restrictions = new()
+            {
+                CheckedSeq = (flags & 1) == 0 ? null : seq,
+                WithoutCommands = (flags & 2) != 0,
+                Token = (flags & 4) == 0 ? 0 : seq,
+            },
+        });
 
     private static Gen<KeyValuePair<string, string>> Pair() =>
         Text.SelectMany(_ => Text, (name, value) => new KeyValuePair<string, string>(name, value));

@@ -102,7 +102,7 @@ public sealed class GoldenTests
             "1d 026369 20 0000000000000000000000000000000000000000000000000000000000000000 02 0102 09"
         },
         { nameof(RevokeTokens), "1e 026369 03" },
-        { nameof(PutSetting), "24 046d61696c 0178" },
+        { nameof(PutSetting), "24 046d61696c 0178 00" },
         { nameof(PutCalendar), "2b 0473686f70 026465 0178 a09c01 0700000000000000" },
         { nameof(DeleteCalendar), "2c 0473686f70 026465" },
         { nameof(StepTime), "15 0504030201000000" },
@@ -113,7 +113,7 @@ public sealed class GoldenTests
             + " 0666696c746572 ac02" },
         { nameof(BulkStep), "18 03 04 02 05 ac02 05706c616365" },
         { nameof(StopBulkOperation), "19 0473686f70 056e69676874" },
-        { nameof(OpenBatch), "27 0473686f70 00 046e657773 0300000000000000 00 00 04 0c 0161 0162 00 00" },
+        { nameof(OpenBatch), "27 0473686f70 00 046e657773 0300000000000000 00 00 04 0c 0161 0162 00 00 00" },
         {
             nameof(CloseBatch),
             "28 0473686f70 046e657773 01 0473686f70 056e69676874 04 0562696c6c73 ac02 01 046d61696c 0201 01 03"

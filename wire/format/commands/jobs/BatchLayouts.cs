@@ -4,8 +4,8 @@ using Sched.Engine;
 namespace Sched.Wire.Format;
 
 /// <summary>
-/// Binary layouts of the batch commands. OpenBatch: <c>namespace | job | run varint</c>. CloseBatch: <c>namespace |
-/// name | has cancel | bulk cancel?</c>. AcceptBatch: <c>namespace | name</c>.
+/// Binary layouts of the batch commands. OpenBatch: <c>namespace | job | run varint | has command 1</c>.
+/// CloseBatch: <c>namespace | name | has cancel | bulk cancel?</c>. AcceptBatch: <c>namespace | name</c>.
 /// </summary>
 internal static class BatchLayouts
 {
@@ -14,12 +14,14 @@ internal static class BatchLayouts
         output.WriteString(open.Namespace);
         NewJobLayout.Write(output, open.Batch, queues: 1);
         output.WriteVarint64(open.Run);
+        output.WriteBool(open.HasCommand);
     }
 
     public static OpenBatch ReadOpen(ref ByteReader input) =>
         new(input.ReadString("namespace"), NewJobLayout.Read(ref input, queues: 1))
         {
             Run = input.ReadVarint64("run"),
+            HasCommand = input.ReadBool("has command"),
         };
 
     public static void Write(IBufferWriter<byte> output, CloseBatch close)

@@ -1,0 +1,74 @@
+using Sched.Tests.Integration.Server;
+using Sched.V1;
+using Xunit;
+
+namespace Sched.Tests.Integration.Access;
+
+/// <summary>Ending or hastening the last job of a batch starts its follow-up, which may be a command job.</summary>
+public sealed class CommandFollowUpTests : IAsyncDisposable
+{
+    private readonly SecuredNode _node = new();
+
+    public static TheoryData<string, string?> Changes => new()
+    {
+        { "POST /v1/jobs:cancel", "{'ids': ['b/1']}" },
+        { "POST /v1/jobs:delete", "{'ids': ['b/1']}" },
+        { "POST /v1/jobs:reschedule", "{'ids': ['b/1']}" },
+        { "POST /v1/jobs:requeue", "{'ids': ['b/1']}" },
+        { "POST /v1/jobs:move", "{'ids': ['b/1'], 'queue': 'other'}" },
+        { "DELETE /v1/unique-keys/k", null },
+        { "PUT /v1/unique-keys/k", "{'type': 't'}" },
+    };
+
+    [Theory, MemberData(nameof(Changes))]
+    public async Task A_change_to_the_batchs_job_requires_the_command_role(string route, string? json)
+    {
+        var (owner, operate) = await OpenAsync("command");
+
+        Assert.Equal("PERMISSION_DENIED", await operate.ReasonAsync(route, json));
+
+        Assert.Equal("SCHEDULED", (string?)(await owner.MustAsync("GET /v1/jobs/b%2F1"))["state"]);
+        Assert.Equal("", await owner.ReasonAsync(route, json));
+    }
+
+    [Theory, MemberData(nameof(Changes))]
+    public async Task Other_follow_ups_require_no_role(string route, string? json) =>
+        Assert.Equal("", await (await OpenAsync("report")).Operator.ReasonAsync(route, json));
+
+    [Theory]
+    [InlineData("command", "SCHEDULED")]
+    [InlineData("report", "CANCELLED")]
+    public async Task A_bulk_operation_skips_the_job_without_the_role(string followUp, string expected)
+    {
+        var (owner, operate) = await OpenAsync(followUp);
+
+        await operate.MustAsync("POST /v1/bulk-operations", "{'id': 'c', 'filter': {'type': 't'}, 'cancel': {}}");
+
+        await _node.Node.WhenAsync(
+            static engine => engine.BulkOperations.List("default") is [{ State: Engine.BulkState.Done }]);
+        Assert.Equal(expected, (string?)(await owner.MustAsync("GET /v1/jobs/b%2F1"))["state"]);
+    }
+
+    [Fact]
+    public async Task The_batch_can_be_cancelled_without_the_role_and_starts_nothing()
+    {
+        var (owner, operate) = await OpenAsync("command");
+
+        await operate.MustAsync("POST /v1/batches/b:cancel");
+
+        await _node.Node.WhenAsync(static engine => engine.Runs.LiveCount == 0);
+        Assert.Single((await owner.MustAsync("GET /v1/jobs"))["jobs"]!.AsArray());
+    }
+
+    public ValueTask DisposeAsync() => _node.DisposeAsync();
+
+    private async Task<(JsonApi Owner, JsonApi Operator)> OpenAsync(string followUp)
+    {
+        var owner = await _node.TokenAsync("owner", Role.Operate, Role.Command);
+        await owner.MustAsync("POST /v1/batches", $"{{'name': 'b', 'on_finish': {{'type': '{followUp}'}}}}");
+        await owner.MustAsync(
+            "POST /v1/jobs", "{'id': '1', 'batch': 'b', 'type': 't', 'delay': '1h', 'unique': {'key': 'k'}}");
+        await owner.MustAsync("POST /v1/batches/b:close");
+        return (owner, await _node.TokenAsync("operator", Role.Operate));
+    }
+}
