@@ -33,19 +33,25 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
         // An event with a RECURRENCE-ID replaces or cancels one instance of the event with the same UID.
         var replaced = all.Where(static each => each["RECURRENCE-ID"] is not null)
             .ToLookup(static each => each["UID"]?.Value, static each => each["RECURRENCE-ID"]!);
-        var days = new List<DateOnly>();
+
+        // The longest event that starts on each day. Overlapping events therefore take no memory.
+        var lengths = new Dictionary<DateOnly, int>();
         foreach (var each in events)
         {
             var start = DateOf(each["DTSTART"] ?? throw Error(each.Line, "the event has no DTSTART."));
             var length = LengthOf(each, start);
-            days.AddRange(each.All("RRULE").SelectMany(rule => Expand(rule, each["DTSTART"]!))
+            var starts = each.All("RRULE").SelectMany(rule => Expand(rule, each["DTSTART"]!))
                 .Concat(each.All("RDATE").SelectMany(DatesOf))
                 .Append(start)
                 .Except(each.All("EXDATE").SelectMany(DatesOf))
-                .Except(each["RECURRENCE-ID"] is null ? replaced[each["UID"]?.Value].Select(DateOf) : [])
-                .SelectMany(first => Enumerable.Range(0, length).Select(first.AddDays)));
+                .Except(each["RECURRENCE-ID"] is null ? replaced[each["UID"]?.Value].Select(DateOf) : []);
+            foreach (var first in starts)
+            {
+                lengths[first] = Math.Max(length, lengths.GetValueOrDefault(first));
+            }
         }
 
+        var days = DaysOf(lengths);
         var early = days.RemoveAll(static day => day < FirstDay);
         var recurring = events.Count(static each => each["RRULE"] is not null);
         Summary = $"Read {NumberText.Count(events.Count, "event")}."
@@ -53,6 +59,21 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             + (all.Count > events.Count ? $" Ignored {all.Count - events.Count} cancelled." : "")
             + (early > 0 ? $" Ignored {NumberText.Count(early, "day")} before 1970." : "");
         return days.Count > 0 ? days : throw new UsageException($"it contains no days. {Summary}");
+    }
+
+    private static List<DateOnly> DaysOf(Dictionary<DateOnly, int> lengths)
+    {
+        var days = new List<DateOnly>();
+        foreach (var (first, length) in lengths.OrderBy(static each => each.Key))
+        {
+            var from = days.Count > 0 && days[^1] >= first ? days[^1].AddDays(1) : first;
+            for (var day = from; day < first.AddDays(length); day = day.AddDays(1))
+            {
+                days.Add(day);
+            }
+        }
+
+        return days;
     }
 
     private static List<Event> EventsOf(string text)
@@ -126,7 +147,10 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
             var times = new CompiledSchedule(
                 new ScheduleDefinition { Specs = [new RRuleSpec(text)] }, ZoneData.Embedded);
             return [.. times.Explain(MsOf(firstYear), MsOf(lastYear + 1), all: false)
-                .Select(static time => DateOnly.FromDateTime(DateTime.UnixEpoch.AddMilliseconds(time.LocalMs)))];
+                .Select(static time => DateTime.UnixEpoch.AddMilliseconds(time.LocalMs))
+                .Select(time => time.TimeOfDay == TimeSpan.Zero
+                    ? DateOnly.FromDateTime(time)
+                    : throw Error(rule.Line, "the rule has a time of day. Remove BYHOUR, BYMINUTE and BYSECOND."))];
         }
         catch (CalendarException error)
         {

@@ -50,6 +50,7 @@ public sealed class CalendarCommandTests
     [InlineData("DTSTART:20261224|DURATION:PT4H")]
     [InlineData("DTSTART:20261224|DTEND:20261201")]
     [InlineData("DTSTART:20261224|RRULE:FREQ=HOURLY")]
+    [InlineData("DTSTART:20261224|RRULE:FREQ=DAILY;BYHOUR=0,1")]
     [InlineData("DTSTART:20261224|EXRULE:FREQ=YEARLY")]
     [InlineData("DTSTART:20261224|BEGIN:VEVENT")]
     [InlineData("DTSTART:20261224|RECURRENCE-ID;range=THISANDFUTURE:20261224")]
@@ -60,6 +61,17 @@ public sealed class CalendarCommandTests
     [InlineData("<html>")]
     public void An_event_that_is_not_a_set_of_days_is_rejected(string lines) =>
         Assert.Throws<UsageException>(() => new IcsReader(2026, 2028).Read(IcsOf(lines)));
+
+    [Fact]
+    public void Overlapping_events_yield_each_day_once()
+    {
+        var events = Enumerable.Repeat("DTSTART:20260101|DURATION:P366D|RRULE:FREQ=DAILY", 40);
+
+        var days = new IcsReader(2026, 2026).Read(IcsOf(string.Join("|END:VEVENT|BEGIN:VEVENT|", events)));
+
+        Assert.Equal(365 + 365, days.Count);
+        Assert.Equal(Enumerable.Range(0, days.Count).Select(new DateOnly(2026, 1, 1).AddDays), days);
+    }
 
     [Fact]
     public async Task Put_replaces_adds_and_removes_dates_and_keeps_other_settings()
