@@ -11,6 +11,11 @@ internal static class JsonFields
     /// <summary>Converts a protobuf message to JSON that a command can extend.</summary>
     public static JsonObject Of(IMessage message) => (JsonObject)JsonNode.Parse(JsonWriter.Write(message).Span)!;
 
+    /// <summary>Parses a job's payload. Returns null if it is not an object.</summary>
+    /// <exception cref="JsonException">It is not JSON, or has a duplicate name.</exception>
+    public static JsonObject? ParsePayload(ReadOnlySpan<byte> payload) =>
+        JsonNode.Parse(payload, documentOptions: new() { AllowDuplicateProperties = false }) as JsonObject;
+
     public static JsonObject Map(IReadOnlyDictionary<string, string> map) =>
         new(map.Select(static pair => KeyValuePair.Create(pair.Key, (JsonNode?)pair.Value)));
 

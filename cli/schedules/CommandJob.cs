@@ -99,6 +99,15 @@ internal sealed record CommandJob
     public static CommandJob FromPayload(ReadOnlyMemory<byte> payload)
     {
         var job = Parse(payload);
+
+        // The operating system would cut the text at a NUL, and so run another command than the job shows.
+        if (job.Command.Concat(job.Variables.Keys).Concat(job.Variables.Values).Append(job.User)
+                .Any(static text => text.Contains('\0', StringComparison.Ordinal))
+            || job.Variables.Keys.Any(static name => name.Length == 0 || name.Contains('=', StringComparison.Ordinal)))
+        {
+            throw new FormatException("The command has a NUL character, or a variable name that is empty or has '='.");
+        }
+
         if (RunAsUserResolver.IsOwn(job.User))
         {
             return job.IsLikeCron ? job.LikeCron() : job;
@@ -112,7 +121,7 @@ internal sealed record CommandJob
     {
         try
         {
-            var json = JsonNode.Parse(payload.Span) as JsonObject;
+            var json = JsonFields.ParsePayload(payload.Span);
             string[] command = json?["command"] is JsonArray words
                 ? [.. words.Select(static word => (string)word!)]
                 : [];

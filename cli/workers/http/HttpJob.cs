@@ -25,7 +25,7 @@ internal sealed record HttpJob(Uri Url, string Method, string Body)
     {
         try
         {
-            var json = JsonNode.Parse(payload.Span) as JsonObject;
+            var json = JsonFields.ParsePayload(payload.Span);
             return new HttpJob(
                 Address((string?)json?["url"] ?? ""), (string?)json!["method"] ?? "POST", (string?)json["body"] ?? "");
         }

@@ -68,8 +68,7 @@ internal sealed class JobTemplate
     {
         try
         {
-            var options = new JsonDocumentOptions { AllowDuplicateProperties = false };
-            return new JobTemplate(JsonNode.Parse(payload, documentOptions: options)?.AsObject() ?? []);
+            return new JobTemplate(JsonFields.ParsePayload(payload) ?? []);
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {

@@ -24,6 +24,12 @@ PRICE = Price(Decimal("12.50"), datetime(2040, 1, 1, tzinfo=UTC))
 PRICE_JSON = {"amount": "12.50", "at": "2040-01-01T00:00:00Z"}
 
 
+def test_a_result_that_is_nested_too_deeply_is_returned_as_text() -> None:
+    nested = "[" * 100_000 + "]" * 100_000
+
+    assert read_result({"id": "a", "result": nested}) == nested
+
+
 async def test_annotated_values_keep_their_types_and_are_plain_json(sched: AsyncSched, name: str) -> None:
     received = []
 

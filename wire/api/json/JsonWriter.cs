@@ -3,7 +3,6 @@ using System.Collections;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using System.Text.Unicode;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Google.Protobuf.WellKnownTypes;
@@ -16,10 +15,6 @@ namespace Sched.Wire.Api.Json;
 /// </summary>
 public static class JsonWriter
 {
-    // A payload nested deeper than this is written as a string, so that the enclosing message stays within the nesting
-    // limit.
-    private const int InlinePayloadLevelsMax = 32;
-
     private static readonly JsonWriterOptions Relaxed = new()
     {
         Encoder = MinimalJsonEncoder.Instance,
@@ -154,12 +149,12 @@ public static class JsonWriter
     }
 
     /// <summary>
-    /// Writes a bytes field. A JSON object or array is written verbatim, other text as a string, and binary data as
-    /// base64 with "_base64" appended to the field name.
+    /// Writes a bytes field. A JSON object or array that is <see cref="InlineJson">safe</see> is written verbatim,
+    /// other text as a string, and binary data as base64 with "_base64" appended to the field name.
     /// </summary>
     private static void WriteBytes(Utf8JsonWriter json, string name, ReadOnlyMemory<byte> bytes, bool isText)
     {
-        if (!isText && IsObjectOrList(bytes.Span))
+        if (!isText && InlineJson.IsSafe(bytes))
         {
             json.WritePropertyName(name);
             json.WriteRawValue(bytes.Span, skipInputValidation: true);
@@ -185,28 +180,6 @@ public static class JsonWriter
         catch (DecoderFallbackException)
         {
             text = "";
-            return false;
-        }
-    }
-
-    private static bool IsObjectOrList(ReadOnlySpan<byte> bytes)
-    {
-        if (bytes is not [(byte)'{' or (byte)'[', .., (byte)'}' or (byte)']'] || !Utf8.IsValid(bytes))
-        {
-            return false;
-        }
-
-        try
-        {
-            var reader = new Utf8JsonReader(bytes, new JsonReaderOptions { MaxDepth = InlinePayloadLevelsMax });
-            while (reader.Read())
-            {
-            }
-
-            return true;
-        }
-        catch (JsonException)
-        {
             return false;
         }
     }

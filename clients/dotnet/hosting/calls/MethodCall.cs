@@ -139,7 +139,7 @@ internal sealed class MethodCall(
 
     private object?[] Read(JsonSerializerOptions json, JobContext job, CancellationToken cancellationToken)
     {
-        using var payload = JsonDocument.Parse(job.Payload);
+        using var payload = PayloadSerializer.Parse(job);
         ThrowIfRenamed(payload.RootElement);
         return [.. _parameters.Select(parameter => parameter.Read(payload.RootElement, json, job, cancellationToken))];
     }

@@ -89,12 +89,25 @@ internal static class PayloadSerializer
                 + "of the constructor. Mark properties that may be dropped with [JsonIgnore].");
     }
 
+    /// <exception cref="JobFailedException">The payload is not JSON, so no other build can read it either.</exception>
+    public static JsonDocument Parse(JobContext job)
+    {
+        try
+        {
+            return JsonDocument.Parse(job.Payload);
+        }
+        catch (JsonException error)
+        {
+            throw new JobFailedException($"The payload is not valid JSON: {error.Message}", error);
+        }
+    }
+
     /// <exception cref="UnreadableMessageException">This build cannot read the payload.</exception>
     public static T Read<T>(JobContext job, JsonSerializerOptions json)
     {
         try
         {
-            using var payload = JsonDocument.Parse(job.Payload);
+            using var payload = Parse(job);
             return (T)(ReadValue(payload.RootElement, json.GetTypeInfo(typeof(T)))
                 ?? throw new JsonException($"Expected a {typeof(T).Name}, but got null."));
         }

@@ -102,7 +102,7 @@ def read_result(job: Mapping[str, Any]) -> Any:
         raise ResultError(f"Job '{job['id']}' succeeded. {result}")
     try:
         return json.loads(result) if isinstance(result, str | bytes) else result
-    except ValueError:
+    except (ValueError, RecursionError):
         return result
 
 
@@ -139,7 +139,7 @@ class ValueCodec:
             if isinstance(value, bytes):
                 return self._adapter.validate_python(value)
             return self._adapter.validate_json(to_json(value))
-        except ValueError as error:
+        except (ValueError, RecursionError) as error:
             raise TypeError(f"{self._label} does not match its annotation: {error}") from None
 
 
