@@ -96,6 +96,11 @@ public sealed class SchedDashboard(Func<HttpContext, Viewer?> find, TimeProvider
         {
             await (await _pageRenderer.RejectAsync(view, e)).SendAsync(context);
         }
+        catch (ArgumentException)
+        {
+            // The client rejected a field, such as an empty ID, that the dashboard's own forms always fill in.
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
+        }
     }
 
     private async Task SendAsync<T>(HttpContext context, string at)

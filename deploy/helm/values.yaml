@@ -13,7 +13,7 @@ image:
 secrets:
   cluster: sched-cluster # Key 'secret': the cluster secret.
   bootstrapToken: sched-bootstrap-token # Key 'token': the first admin token. "" installs none.
-  ca: sched-ca # Key 'ca.pem': the CA that workers and backups trust.
+  ca: sched-ca # Key 'ca.pem': the CA that workers, backups and the PodMonitor trust.
 
 # Forms a cluster when all 3 or 5 volumes are empty. A single node ignores this and needs 'schedctl cluster init'.
 bootstrap: true
@@ -75,6 +75,7 @@ podMonitor:
   enabled: false
   labels: {}
   interval: 15s
+  tokenSecret: sched-metrics-token # Key 'token': an API token with the read role.
 prometheusRule:
   enabled: false
   labels: {}

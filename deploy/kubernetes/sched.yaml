@@ -163,8 +163,6 @@ spec:
               value: "/data"
             - name: SCHED_HTTP
               value: "0.0.0.0:7073"
-            - name: SCHED_HTTP_EXPOSE
-              value: "metrics"
             - name: SCHED_PEER
               value: "0.0.0.0:7072"
             - name: SCHED_RAFT

@@ -48,7 +48,10 @@ internal static class SettingKeys
     /// </summary>
     public const string Http = "http";
 
-    /// <summary>On loopback, <c>--http</c> always serves everything except gRPC.</summary>
+    /// <summary>
+    /// On loopback, <c>--http</c> always serves everything except gRPC. Metrics require an API token with the read
+    /// role, except on loopback with a value other than <c>all</c>.
+    /// </summary>
     public const string HttpServes = "http-expose";
 
     /// <summary>

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Net.Http.Headers;
 
 namespace Sched.Dashboard;
 
@@ -30,6 +31,14 @@ public static class Forms
             return null;
         }
 
+        // The dashboard has no file uploads. Reading a multipart form would write its files to disk.
+        if (!MediaTypeHeaderValue.TryParse(request.ContentType, out var type)
+            || !type.MediaType.Equals("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase))
+        {
+            context.Response.StatusCode = StatusCodes.Status415UnsupportedMediaType;
+            return null;
+        }
+
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } size)
         {
             size.MaxRequestBodySize = BytesMax;
@@ -46,9 +55,10 @@ public static class Forms
             context.Response.StatusCode = StatusCodes.Status408RequestTimeout;
             return null;
         }
-        catch (Exception e) when (e is BadHttpRequestException or InvalidDataException)
+        catch (Exception e) when (e is IOException or InvalidDataException or NotSupportedException)
         {
-            context.Response.StatusCode = StatusCodes.Status413PayloadTooLarge;
+            // The body is too large, incomplete or malformed, or its character set is UTF-7.
+            context.Response.StatusCode = (e as BadHttpRequestException)?.StatusCode ?? StatusCodes.Status400BadRequest;
             return null;
         }
     }

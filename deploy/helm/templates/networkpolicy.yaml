@@ -24,7 +24,7 @@ spec:
         {{- end }}
     {{- /* A rule without peers would allow everyone. */}}
     {{- with .Values.networkPolicy.metrics }}
-    - ports: [{port: 7073}]
+    - ports: [{port: 7070}]
       from: {{- toYaml . | nindent 8 }}
     {{- end }}
 {{- end }}

@@ -10,5 +10,14 @@ spec:
   selector:
     matchLabels: {{- $labels | nindent 6 }}
   podMetricsEndpoints:
-    - {port: http, path: /metrics, interval: {{ quote .Values.podMonitor.interval }}}
+    - port: api
+      scheme: https
+      path: /metrics
+      interval: {{ quote .Values.podMonitor.interval }}
+      authorization:
+        credentials: {name: {{ quote .Values.podMonitor.tokenSecret }}, key: token}
+      tlsConfig:
+        serverName: {{ include "sched.host" . | quote }}
+        ca:
+          secret: {name: {{ quote .Values.secrets.ca }}, key: ca.pem}
 {{- end }}

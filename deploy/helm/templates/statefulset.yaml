@@ -51,7 +51,7 @@ immutable, so the API server rejects that change from any tool. Where 'lookup' w
 {{- fail (printf "The chart controls the setting '%s'. Remove it from 'settings', and see values.yaml." .) }}
 {{- end }}
 {{- end }}
-{{- $settings := mergeOverwrite (dict "cluster-name" $name "http-expose" "metrics") .Values.settings $fixed -}}
+{{- $settings := mergeOverwrite (dict "cluster-name" $name) .Values.settings $fixed -}}
 
 apiVersion: apps/v1
 kind: StatefulSet

@@ -31,10 +31,11 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
             return isMetrics ? ServeAsync(context, Principal.Administrator, next) : next(context);
         }
 
-        // The plain listener serves metrics without a token, because they contain names but no payloads. On loopback it
-        // must therefore reject websites, even if the cluster requires tokens.
+        // Metrics contain every namespace's names. Only this machine reads them without a token, and not if a proxy may
+        // be in front. That listener must therefore reject websites, even if the cluster requires tokens.
         var isLocalPlain = isPlain && IPAddress.IsLoopback(settings.Http.Address);
-        if ((!tokens.AreNeeded || (isLocalPlain && isMetrics)) && WhyForeign(context) is { } why)
+        var isOpenMetrics = isMetrics && isLocalPlain && settings.HttpExposure != HttpExposure.All;
+        if ((!tokens.AreNeeded || isOpenMetrics) && WhyForeign(context) is { } why)
         {
             return kind == RequestKind.Grpc
                 ? GrpcErrors.RejectAsync(context, AuthErrors.Foreign(why).ToException())
@@ -54,7 +55,9 @@ internal sealed class ListenerFilter(NodeSettings settings, TokenLookup tokens, 
             return next(context);
         }
 
-        return isPlain ? ServeAsync(context, Principal.Administrator, next) : AuthorizeMetricsAsync(context, next);
+        return isOpenMetrics
+            ? ServeAsync(context, Principal.Administrator, next)
+            : AuthorizeMetricsAsync(context, next);
     }
 
     /// <summary>

@@ -37,7 +37,7 @@ internal sealed class LoginPage(
 
     /// <summary>Sanitizes the return URL so that it never points to another host.</summary>
     public static string ReturnPath(string? to) =>
-        to is ['/', ..] and not ['/', '/' or '\\', ..] && !to.Any(char.IsControl) ? to : "/";
+        to is ['/', ..] and not ['/', '/' or '\\', ..] && !to.AsSpan().ContainsAnyExceptInRange(' ', '~') ? to : "/";
 
     public static void Go(HttpContext context, string to)
     {

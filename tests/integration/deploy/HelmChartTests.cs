@@ -80,6 +80,17 @@ public sealed class HelmChartTests
     }
 
     [Fact]
+    public async Task Metrics_are_scraped_with_a_token_over_TLS_and_the_plain_port_has_none()
+    {
+        var scrape = (await RenderAsync("PodMonitor", Everything))["spec"]["podMetricsEndpoints"][0];
+
+        Assert.Equal(("api", "https"), ($"{scrape["port"]}", $"{scrape["scheme"]}"));
+        Assert.Equal("sched-metrics-token", $"{scrape["authorization"]["credentials"]["name"]}");
+        Assert.Equal("sched-ca", $"{scrape["tlsConfig"]["ca"]["secret"]["name"]}");
+        Assert.DoesNotContain("SCHED_HTTP_EXPOSE", await RenderTextAsync(Everything), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Settings_become_environment_variables()
     {
         var set = await RenderAsync("StatefulSet", """--set-json=settings={"expected-jobs":50000000}""");

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Http.Headers;
 using Sched.Tests.Integration.Server;
 using Sched.Tests.Nodes;
 using Xunit;
@@ -9,7 +10,7 @@ namespace Sched.Tests.Integration.Access;
 public sealed class ListenerFilterTests : IDisposable
 {
     private readonly ScheddCluster _cluster = new(1);
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false });
     private readonly int _port = Ports.Hold();
 
     public void Dispose()
@@ -38,7 +39,7 @@ public sealed class ListenerFilterTests : IDisposable
 
     [Theory]
     [InlineData("health", HttpStatusCode.NotFound)]
-    [InlineData("metrics", HttpStatusCode.OK)]
+    [InlineData("metrics", HttpStatusCode.Unauthorized)]
     public async Task Non_loopback_plain_HTTP_serves_only_the_exposed_endpoints(
         string serves, HttpStatusCode metrics)
     {
@@ -48,7 +49,7 @@ public sealed class ListenerFilterTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await GetAsync("/health/live")).Status);
         Assert.Equal(metrics, (await GetAsync("/metrics")).Status);
         Assert.Equal(metrics, (await GetAsync("/METRICS/")).Status);
-        Assert.Equal(HttpStatusCode.NotFound, (await GetAsync("/metrics/jobs")).Status);
+        Assert.Equal(metrics, (await GetAsync("/metrics/jobs")).Status);
         Assert.Empty((await GetAsync("/metrics", ("Content-Type", "application/grpc"))).Text);
         Assert.Equal(
             HttpStatusCode.NotFound,
@@ -56,6 +57,55 @@ public sealed class ListenerFilterTests : IDisposable
         var (status, text) = await GetAsync("/v1/jobs");
         Assert.Equal(HttpStatusCode.NotFound, status);
         MessageAssert.Has(text, $"https://{_cluster[0].Address}");
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "health", HttpStatusCode.OK)]
+    [InlineData("127.0.0.1", "all", HttpStatusCode.Unauthorized)]
+    [InlineData("0.0.0.0", "metrics", HttpStatusCode.Unauthorized)]
+    [InlineData("0.0.0.0", "all", HttpStatusCode.Unauthorized)]
+    public async Task Metrics_need_a_token_wherever_other_machines_can_reach_them(
+        string host, string serves, HttpStatusCode withoutToken)
+    {
+        _cluster[0].Environment["SCHED_NO_AUTH"] = "";
+        await StartAsync(host, "--http-expose", serves);
+        var socket = Path.Combine(_cluster[0].Directory, "admin.sock");
+        using var create = new RunningProgram(
+            Checkout.Schedctl, ["--socket", socket, "token", "create", "prometheus", "--role", "read"]);
+        var token = ("Authorization", $"Bearer {(await create.EndAsync()).Out.Trim()}");
+
+        Assert.Equal(withoutToken, (await GetAsync("/metrics")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await GetAsync("/metrics", token)).Status);
+        Assert.Equal(HttpStatusCode.NotFound, (await GetAsync("/metrics/jobs", token)).Status);
+    }
+
+    [Theory]
+    [InlineData("/login?to=/%C3%A9", 303)]
+    [InlineData("/logout", 303)]
+    [InlineData("/jobs", 400)]
+    public async Task A_malformed_form_causes_no_server_error(string path, int withEmptyId)
+    {
+        const string Form = "application/x-www-form-urlencoded";
+        await StartAsync("127.0.0.1");
+        (string? Type, string Body, int Status)[] cases =
+        [
+            (null, "", 415), ("application/json", "{}", 415), ("multipart/form-data; boundary=b", "--b", 415),
+            ($"{Form}; charset=utf-7", "a=b", 400), (Form, "a=%00", 400), (Form, new string('a', 5_000), 400),
+            (Form, "do=stop&id=", withEmptyId),
+        ];
+
+        foreach (var (type, body, status) in cases)
+        {
+            using var content = new StringContent(body);
+            content.Headers.ContentType = type is null ? null : MediaTypeHeaderValue.Parse(type);
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"http://127.0.0.1:{_port}{path}")
+            {
+                Headers = { { "Origin", $"http://127.0.0.1:{_port}" } },
+                Content = content,
+            };
+            using var answer = await _http.SendAsync(request, TestContext.Current.CancellationToken);
+            Assert.Equal((type, status), (type, (int)answer.StatusCode));
+        }
     }
 
     [Fact]
