@@ -32,7 +32,9 @@ internal sealed class CommandContext : IDisposable
     public CommandContext(ParseResult parsed, GlobalOptions globals, CliEnvironment environment, Login? login = null)
     {
         (Parsed, Environment) = (parsed, environment);
-        var endpoints = globals.EndpointsOf(parsed, environment);
+
+        // A new login's API token must not go to the cluster in SCHED_ENDPOINTS.
+        var endpoints = login?.Endpoints ?? globals.EndpointsOf(parsed, environment);
         _login = login ?? Login.Find(environment, endpoints);
         HasNamespace = parsed.GetResult(globals.Namespace) is { Implicit: false };
         Namespace = HasNamespace ? parsed.GetValue(globals.Namespace)! : _login?.Namespace ?? "default";

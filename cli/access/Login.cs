@@ -54,9 +54,10 @@ internal sealed record Login(string[] Endpoints, string? Token, string Namespace
         return path;
     }
 
-    /// <summary>Deletes all logins. Returns false if there were none.</summary>
+    /// <summary>Deletes all logins and their CAs. Returns false if there were no logins.</summary>
     public static bool Delete(CliEnvironment environment)
     {
+        LoginAuthorities.Find(environment.Variable)?.Delete();
         var path = PathOf(environment);
         var isThere = File.Exists(path);
         if (isThere)

@@ -50,7 +50,8 @@ internal static class LoginCommands
 
     public static Command NewLogout(CliEnvironment environment)
     {
-        var logout = new Command("logout", "Deletes the stored logins for all clusters. The API tokens remain valid.");
+        var logout = new Command(
+            "logout", "Deletes the stored logins and CAs of all clusters. The API tokens remain valid.");
         logout.SetAction(_ =>
         {
             environment.Out.WriteLine(Login.Delete(environment) ? "Logged out." : "You were not logged in.");

@@ -10,10 +10,12 @@ namespace Sched.Cli.Access;
 
 /// <summary>
 /// Establishes trust in a cluster's self-generated CA. The user verifies the CA's fingerprint once. The CA is then
-/// stored, so that all Sched clients run by that user trust the cluster's nodes.
+/// stored for the login's endpoints only, where the user's schedctl and .NET clients find it.
 /// </summary>
 internal sealed class TrustOnFirstUse
 {
+    private const int ResponseBytesMax = 64 << 10;
+
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Option<string?> _fingerprint = new("--fingerprint")
@@ -28,48 +30,57 @@ internal sealed class TrustOnFirstUse
         HelpName = "FILE",
     };
 
+    private delegate bool CertificateCheck(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors);
+
     public IEnumerable<Option> Options => [_fingerprint, _file];
 
     /// <summary>
     /// Asks the user to confirm the cluster's CA and stores it, unless the node's certificate is already trusted.
+    /// A fingerprint on the command line is always checked.
     /// </summary>
     /// <returns>False if the user declined.</returns>
     public async Task<bool> MeetAsync(CommandContext context, CancellationToken stop)
     {
+        var expected = context.Parsed.GetValue(_fingerprint);
+        if (expected is not null && (context.Parsed.GetValue(_file) is not null || !context.Endpoints.All(IsTls)))
+        {
+            throw new UsageException("--fingerprint requires that all URLs start with https://, and excludes --ca.");
+        }
+
         if (context.Parsed.GetValue(_file) is { } file)
         {
             var text = InputFile.ReadText(context.Environment, file.FullName, _file.Name);
+            var authorities = new X509Certificate2Collection();
             try
             {
                 X509Certificate2.CreateFromPem(text).Dispose();
+                authorities.ImportFromPem(text);
             }
             catch (CryptographicException e)
             {
                 throw new UsageException($"--ca: '{file}' is not a certificate in PEM format: {e.Message}", e);
             }
 
-            Store(context.Environment, text);
+            Store(context, authorities);
             return true;
         }
 
-        if (!context.Endpoints[0].StartsWith("https:", StringComparison.Ordinal))
+        if (!IsTls(context.Endpoints[0]))
         {
             return true;
         }
 
-        var (authority, isTrusted) = await AskAsync(context.Endpoints, stop);
-        if (isTrusted)
+        var (authority, isTrusted) = await AskAsync(context, stop);
+        if (isTrusted && expected is null)
         {
             return true;
         }
 
-        using var certificate = authority is null
-            ? throw new UsageException(
-                $"This machine does not trust the certificate of {context.Endpoints[0]}. Get the CA certificate from "
-                + "whoever issued it, and add --ca FILE.")
-            : X509Certificate2.CreateFromPem(authority);
+        using var certificate = FirstOf(authority) ?? throw new UsageException(
+            $"{context.Endpoints[0]} has no self-generated CA to verify. Get the CA certificate from whoever issued "
+            + "the node's certificate, and use --ca FILE.");
         var print = NodeTrust.FingerprintOf(certificate);
-        if (context.Parsed.GetValue(_fingerprint) is { } expected)
+        if (expected is not null)
         {
             if (!string.Equals(expected.Trim(), print, StringComparison.OrdinalIgnoreCase))
             {
@@ -99,24 +110,26 @@ internal sealed class TrustOnFirstUse
         return true;
     }
 
-    // Stores the verified CA, then fetches the full CA list again over a connection validated against it. The first
-    // response cannot be trusted, because a man in the middle could have added a CA.
+    // Only the verified CA is stored, and nothing else from a response. Anyone can serve its certificate, so a node
+    // must also present a certificate that this CA has issued.
     private static async Task TrustAsync(CommandContext context, X509Certificate2 authority, CancellationToken stop)
     {
-        Store(context.Environment, authority.ExportCertificatePem());
-        var (all, isTrusted) = await AskAsync(context.Endpoints, stop);
-        Store(context.Environment, isTrusted
-            ? all!
-            : throw new UsageException(
+        Store(context, [authority]);
+        var (_, isTrusted) = await AskAsync(
+            context.Endpoints, (node, chain, errors) => NodeTrust.IsIssuedBy([authority], node, chain, errors), stop);
+        if (!isTrusted)
+        {
+            throw new UsageException(
                 $"The certificate of {context.Endpoints[0]} is not signed by this CA. Is the connection being "
-                + "intercepted?"));
+                + "intercepted?");
+        }
     }
 
     /// <summary>
     /// Returns the cluster's self-generated CA certificate, or null if the node's certificate was issued by another CA.
     /// </summary>
     public static async Task<string?> FindAsync(CommandContext context, CancellationToken stop) =>
-        (await AskAsync(context.Endpoints, stop)).Authority;
+        (await AskAsync(context, stop)).Authority;
 
     /// <summary>Creates the <c>cluster ca</c> command, which prints the cluster's CA certificate.</summary>
     public static Command NewPrint(GlobalOptions globals, CliEnvironment environment)
@@ -128,8 +141,8 @@ internal sealed class TrustOnFirstUse
         };
         var print = new Command(
             "ca",
-            "Prints the cluster's CA certificate, for use with Python, Node, curl or a browser. The fingerprint goes "
-            + "to standard error.")
+            "Prints the cluster's CA certificate, for a client's SCHED_CA_FILE. The fingerprint goes to standard "
+            + "error.")
         {
             secretFile,
         };
@@ -137,7 +150,7 @@ internal sealed class TrustOnFirstUse
         {
             var (authority, isTrusted) = parsed.GetValue(secretFile) is { } file
                 ? (Derive(InputFile.ReadText(environment, file, secretFile.Name), file), true)
-                : await AskAsync(context.Endpoints, stop);
+                : await AskAsync(context, stop);
             if (authority is null || !isTrusted)
             {
                 throw new UsageException(authority is null
@@ -162,14 +175,32 @@ internal sealed class TrustOnFirstUse
             return $"{authority.ExportCertificatePem()}\n";
         }));
 
+    private static bool IsTls(string endpoint) => endpoint.StartsWith("https:", StringComparison.OrdinalIgnoreCase);
+
+    private static X509Certificate2? FirstOf(string? pem)
+    {
+        try
+        {
+            return pem is null ? null : X509Certificate2.CreateFromPem(pem);
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+
+    private static Task<(string? Authority, bool IsTrusted)> AskAsync(CommandContext context, CancellationToken stop) =>
+        AskAsync(context.Endpoints, new NodeTrust(null, context.Endpoints, context.Environment.Variable).Trusts, stop);
+
     // Fetches the CA from the first node that responds.
-    private static async Task<(string? Authority, bool IsTrusted)> AskAsync(string[] endpoints, CancellationToken stop)
+    private static async Task<(string? Authority, bool IsTrusted)> AskAsync(
+        string[] endpoints, CertificateCheck trusts, CancellationToken stop)
     {
         foreach (var endpoint in endpoints[..^1])
         {
             try
             {
-                return await AskAsync(endpoint, stop);
+                return await AskAsync(endpoint, trusts, stop);
             }
             catch (UsageException)
             {
@@ -177,23 +208,26 @@ internal sealed class TrustOnFirstUse
             }
         }
 
-        return await AskAsync(endpoints[^1], stop);
+        return await AskAsync(endpoints[^1], trusts, stop);
     }
 
-    // Fetches the CA without authenticating the server, so the caller must verify the fingerprint.
+    // Fetches the CA even from an untrusted server. The response is trusted only if every handshake was, because a
+    // request can take several connections.
     [SuppressMessage("Reliability", "CA2000", Justification = "The client disposes its handler.")]
     [SuppressMessage("Security", "CA5359", Justification = "Only the CA is read, and the user verifies it.")]
-    private static async Task<(string? Authority, bool IsTrusted)> AskAsync(string endpoint, CancellationToken stop)
+    private static async Task<(string? Authority, bool IsTrusted)> AskAsync(
+        string endpoint, CertificateCheck trusts, CancellationToken stop)
     {
-        var (isTrusted, mismatch) = (false, "");
+        var (isTrusted, mismatch) = ((bool?)null, "");
         using var http = new HttpClient(new SocketsHttpHandler
         {
+            AllowAutoRedirect = false,
             ConnectCallback = NodeSocket.ConnectorOf(endpoint),
             SslOptions = new SslClientAuthenticationOptions
             {
                 RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
                 {
-                    isTrusted = NodeTrust.Trusts(certificate, chain, errors);
+                    isTrusted = isTrusted is not false && trusts(certificate, chain, errors);
                     mismatch = NodeTrust.DescribeNameMismatch(certificate, errors) ?? "";
                     return true;
                 },
@@ -201,6 +235,7 @@ internal sealed class TrustOnFirstUse
         })
         {
             Timeout = WaitTimeout,
+            MaxResponseContentBufferSize = ResponseBytesMax,
             DefaultRequestVersion = HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
@@ -214,9 +249,9 @@ internal sealed class TrustOnFirstUse
             }
 
             var authority = answer.IsSuccessStatusCode ? await answer.Content.ReadAsStringAsync(stop) : null;
-            return (authority, isTrusted || NodeSocket.Is(endpoint));
+            return (authority, isTrusted is true || NodeSocket.Is(endpoint));
         }
-        catch (HttpRequestException) when (isTrusted)
+        catch (HttpRequestException) when (isTrusted is true)
         {
             // Fetching the CA failed, perhaps because a proxy forwards only gRPC. That is harmless, because the
             // certificate is already trusted.
@@ -232,18 +267,8 @@ internal sealed class TrustOnFirstUse
         }
     }
 
-    // Appends the CA to the user's trust file, which may also hold the CAs of other clusters.
-    private static void Store(CliEnvironment environment, string authority)
-    {
-        var path = Path.Combine(
-            UserConfigDirectory.Find(environment.Variable)
-                ?? throw new UsageException("There is no home directory to store the CA in."),
-            NodeTrust.FileName);
-        var known = File.Exists(path) ? File.ReadAllText(path) : "";
-        if (!known.Contains(authority.Trim(), StringComparison.Ordinal))
-        {
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            File.WriteAllText(path, $"{known}{authority.Trim()}\n");
-        }
-    }
+    private static void Store(CommandContext context, X509Certificate2Collection authorities) =>
+        (LoginAuthorities.Find(context.Environment.Variable)
+            ?? throw new UsageException("There is no home directory to store the CA in."))
+        .Write(context.Endpoints, authorities.ExportCertificatePems());
 }

@@ -5,10 +5,14 @@ using System.Security.Cryptography.X509Certificates;
 namespace Sched.Wire.Api;
 
 /// <summary>
-/// Decides which node certificates are trusted: those the system trusts, and those issued by CAs in the files that
-/// <c>schedctl login</c> writes.
+/// Decides which node certificates one client trusts. The first of these sources that exists is the only one used: the
+/// client's CA file, the file in <see cref="Variable"/>, and the CA that <c>schedctl login</c> stored for the client's
+/// endpoints. Without any, the client trusts the system's CAs and <c>/etc/sched/ca.pem</c>.
 /// </summary>
-public static class NodeTrust
+/// <param name="caFile">The client's CA file; null or empty if it has none.</param>
+/// <param name="endpoints">The client's configured endpoints. Their CA also applies to the leader they name.</param>
+/// <param name="variable">Reads an environment variable.</param>
+public sealed class NodeTrust(string? caFile, IReadOnlyList<string> endpoints, Func<string, string?> variable)
 {
     /// <summary>The environment variable that specifies a CA file.</summary>
     public const string Variable = "SCHED_CA_FILE";
@@ -16,25 +20,33 @@ public static class NodeTrust
     /// <summary>The path at which each node serves its CA certificate, which is public.</summary>
     public const string Path = "/ca.pem";
 
-    /// <summary>The per-user file, in <see cref="UserConfigDirectory"/>.</summary>
-    public const string FileName = "ca.pem";
-
     private const string OfMachine = "/etc/sched/ca.pem";
 
     /// <summary>
     /// Checks a node's certificate. The CA files are read on each call, so they may be changed while an application
     /// runs.
     /// </summary>
-    public static bool Trusts(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
+    public bool Trusts(X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
-        if (errors == SslPolicyErrors.None)
+        try
         {
-            return true;
-        }
+            var own = (string.IsNullOrEmpty(caFile) ? variable(Variable) : caFile) is { Length: > 0 } file
+                ? File.ReadAllText(file)
+                : LoginAuthorities.Find(variable)?.Read(endpoints) is { Length: > 0 } stored ? stored : null;
+            if (own is null && errors == SslPolicyErrors.None)
+            {
+                return true;
+            }
 
-        // A name mismatch is an error even if the CA is trusted.
-        return errors == SslPolicyErrors.RemoteCertificateChainErrors && certificate is X509Certificate2 node
-            && IsSignedBy(node, chain, ReadAuthorities());
+            var authorities = new X509Certificate2Collection();
+            authorities.ImportFromPem(own ?? File.ReadAllText(OfMachine));
+            return IsIssuedBy(authorities, certificate, chain, errors);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
+        {
+            // A missing or unreadable file vouches for no node.
+            return false;
+        }
     }
 
     /// <summary>
@@ -54,8 +66,16 @@ public static class NodeTrust
             + "these names, or add the host name to the nodes' --tls-san setting.";
     }
 
-    private static bool IsSignedBy(X509Certificate2 node, X509Chain? chain, X509Certificate2Collection authorities)
+    /// <summary>Whether a certificate is for the requested host, and from one of these CAs.</summary>
+    public static bool IsIssuedBy(
+        X509Certificate2Collection authorities, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
+        if (errors is not (SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateChainErrors)
+            || certificate is not X509Certificate2 node)
+        {
+            return false;
+        }
+
         using var own = new X509Chain();
         own.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         own.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
@@ -79,30 +99,5 @@ public static class NodeTrust
         ArgumentNullException.ThrowIfNull(authority);
         var hash = Convert.ToHexStringLower(SHA256.HashData(authority.PublicKey.ExportSubjectPublicKeyInfo()));
         return string.Join('-', hash.Chunk(8).Select(static part => new string(part)));
-    }
-
-    // Loads the CAs from the file in the environment variable, the per-user file and the machine-wide file.
-    private static X509Certificate2Collection ReadAuthorities()
-    {
-        var authorities = new X509Certificate2Collection();
-        var own = UserConfigDirectory.Find(Environment.GetEnvironmentVariable) is { } directory
-            ? System.IO.Path.Combine(directory, FileName)
-            : null;
-        foreach (var file in new[] { Environment.GetEnvironmentVariable(Variable), own, OfMachine })
-        {
-            try
-            {
-                if (File.Exists(file))
-                {
-                    authorities.ImportFromPemFile(file);
-                }
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
-            {
-                // Skip an unreadable file. Another file may contain the required CA.
-            }
-        }
-
-        return authorities;
     }
 }

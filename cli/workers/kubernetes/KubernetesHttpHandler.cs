@@ -35,7 +35,12 @@ internal sealed class KubernetesHttpHandler(KubernetesClientConfiguration config
     [SuppressMessage("Security", "CA5359", Justification = "The kubeconfig file has insecure-skip-tls-verify.")]
     private static SocketsHttpHandler NewSocketsHandler(KubernetesClientConfiguration configuration)
     {
-        var handler = new SocketsHttpHandler { KeepAlivePingDelay = PingDelay, EnableMultipleHttp2Connections = true };
+        var handler = new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            KeepAlivePingDelay = PingDelay,
+            EnableMultipleHttp2Connections = true,
+        };
         var tls = handler.SslOptions;
         if (configuration.SkipTlsVerify)
         {

@@ -132,6 +132,7 @@ internal sealed partial class JobService(
             Endpoints = settings.Endpoints,
             Token = settings.Token,
             TokenFile = settings.TokenFile,
+            CaFile = settings.CaFile,
             Namespace = settings.Namespace,
             Queues = [.. catalog.QueuesWith(settings.Queue)],
             Slots = settings.Slots,

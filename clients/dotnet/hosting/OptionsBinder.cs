@@ -32,6 +32,9 @@ internal static class OptionsBinder
             case "TOKENFILE":
                 settings.TokenFile = TextOf(setting);
                 break;
+            case "CAFILE":
+                settings.CaFile = TextOf(setting);
+                break;
             case "NAME":
                 settings.Name = TextOf(setting);
                 break;
@@ -57,7 +60,7 @@ internal static class OptionsBinder
                 break;
             default:
                 throw new InvalidOperationException(
-                    $"The setting '{setting.Path}' is unknown. Use Endpoints, Token, TokenFile, Name, "
+                    $"The setting '{setting.Path}' is unknown. Use Endpoints, Token, TokenFile, CaFile, Name, "
                     + "Namespace, Queue, Slots, RunWorker, Timeout or DevPort.");
         }
     }

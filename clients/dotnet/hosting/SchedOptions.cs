@@ -51,6 +51,13 @@ public sealed class SchedOptions
     public string? TokenFile { get; set; }
 
     /// <summary>
+    /// A PEM file with the only CAs to trust for <c>https</c> endpoints. Other connections of the process are not
+    /// affected. Default: null, which uses <c>SCHED_CA_FILE</c>, or else the CA that <c>schedctl login</c> stored for
+    /// the endpoints, or else the system's CAs and <c>/etc/sched/ca.pem</c>.
+    /// </summary>
+    public string? CaFile { get; set; }
+
+    /// <summary>
     /// The namespace of the queues. Default: empty, which selects the API token's namespace, or <c>default</c> if the
     /// token can access several.
     /// </summary>

@@ -116,6 +116,7 @@ public static class SchedServiceCollectionExtensions
             Endpoints = settings.Endpoints,
             Token = settings.Token,
             TokenFile = settings.TokenFile,
+            CaFile = settings.CaFile,
             Namespace = settings.Namespace,
             ClientName = $"{application}@{Environment.MachineName}",
             Timeout = settings.Timeout,

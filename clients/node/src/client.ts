@@ -31,6 +31,11 @@ export type SchedOptions = Optional<{
   urls: readonly string[];
   /** The API token. Default: the content of `SCHED_TOKEN_FILE`, or `SCHED_TOKEN`. */
   token: string;
+  /**
+   * A PEM file with the only CAs to trust for `https` URLs. Other connections of the process are not affected.
+   * Default: `SCHED_CA_FILE`, or the CAs of Node.js.
+   */
+  caFile: string;
   /** Default: `SCHED_NAMESPACE`, or the API token's only namespace, or `default`. */
   namespace: string;
   /** The application's name, which identifies the schedules that it declares in code. Default: none. */
@@ -44,6 +49,7 @@ export type SchedOptions = Optional<{
 const schedOptions = fields({
   urls: list(text),
   token: text,
+  caFile: text,
   namespace: text,
   name: nonEmptyText,
   timeout: milliseconds,
@@ -69,10 +75,12 @@ export class Sched {
   #defaultQueues: string[] | undefined;
 
   constructor(options: SchedOptions = {}) {
-    const { urls, token, namespace, name, timeout = 15_000, logger = console } = schedOptions(options, "options");
+    const checked = schedOptions(options, "options");
+    const { urls, token, caFile, namespace, name, timeout = 15_000, logger = console } = checked;
     this.#transport = new Transport({
       urls: urls ?? (process.env.SCHED_ENDPOINTS || "http://127.0.0.1:7070").split(","),
       token,
+      caFile: caFile || process.env.SCHED_CA_FILE,
       namespace: namespace ?? process.env.SCHED_NAMESPACE,
       timeoutMs: timeout,
     });

@@ -1,3 +1,7 @@
+import { once } from "node:events";
+import http from "node:http";
+import https from "node:https";
+
 /** A node that has sent no response for this long gets a health check, with a timeout of half this duration. */
 export const SILENCE_MS = 2_000;
 
@@ -6,14 +10,25 @@ const AVOID_MS = 30_000;
 
 /** One node's URL, and what is known about its health. */
 export class Endpoint {
+  readonly #ca: string | undefined;
   #respondedAt = -Infinity;
   #failedAt = -Infinity;
   #check: Promise<boolean> | undefined;
 
-  constructor(readonly url: string) {}
+  constructor(
+    readonly url: string,
+    ca: string | undefined,
+  ) {
+    this.#ca = ca;
+  }
 
   get isAvoided(): boolean {
     return performance.now() - this.#failedAt < AVOID_MS;
+  }
+
+  /** Opens a request that trusts the client's CA. Redirects are not followed: the API token is only for this URL. */
+  request(url: URL, options: http.RequestOptions): http.ClientRequest {
+    return url.protocol === "https:" ? https.request(url, { ...options, ca: this.#ca }) : http.request(url, options);
   }
 
   /** Detects a frozen node, whose connections stay open. All requests that wait for the node share one check. */
@@ -33,7 +48,11 @@ export class Endpoint {
     const startedAt = performance.now();
     try {
       const signal = AbortSignal.timeout(SILENCE_MS / 2);
-      await (await fetch(`${this.url}/health/live`, { signal, redirect: "manual" })).arrayBuffer();
+      const request = this.request(new URL(`${this.url}/health/live`), { signal });
+
+      // The timeout can also fire after the response has started.
+      const [response] = await once(request.on("error", () => {}).end(), "response");
+      await response.toArray();
       this.recordResponse();
       return true;
     } catch {
@@ -50,8 +69,8 @@ export class Endpoints {
   readonly #all: Endpoint[];
   #current: Endpoint;
 
-  constructor(urls: readonly string[]) {
-    this.#all = urls.map((url) => new Endpoint(normalize(url)));
+  constructor(urls: readonly string[], ca: string | undefined) {
+    this.#all = urls.map((url) => new Endpoint(normalize(url), ca));
     if (!this.#all[0]) throw new TypeError('urls is empty. Write urls: ["http://127.0.0.1:7070"].');
     this.#current = this.#all[0];
   }

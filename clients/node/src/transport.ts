@@ -1,6 +1,5 @@
 import { readFileSync } from "node:fs";
-import http, { type IncomingMessage } from "node:http";
-import https from "node:https";
+import type { RequestOptions as HttpOptions, IncomingMessage } from "node:http";
 import { text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
@@ -17,11 +16,12 @@ const STREAM_IDLE_MS = 60_000;
 const UNKNOWN = 2;
 const TRANSIENT_STATUSES = [429, 502, 503, 504];
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
-const UNTRUSTED = /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER_CERT/;
+const UNTRUSTED = /SELF_SIGNED_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|UNABLE_TO_GET_ISSUER_CERT|CERT_SIGNATURE_FAILURE/;
 
 export interface TransportSettings {
   urls: readonly string[];
   token: string | undefined;
+  caFile: string | undefined;
   namespace: string | undefined;
   timeoutMs: number;
 }
@@ -42,11 +42,14 @@ export interface RequestOptions {
 export class Transport {
   readonly endpoints: Endpoints;
   readonly timeoutMs: number;
+  /** The CA certificates in PEM format, or undefined for those of Node.js. */
+  readonly ca: string | undefined;
   readonly #token: string | undefined;
   readonly #namespace: string | undefined;
 
   constructor(settings: TransportSettings) {
-    this.endpoints = new Endpoints(settings.urls);
+    this.ca = settings.caFile ? readCa(settings.caFile) : undefined;
+    this.endpoints = new Endpoints(settings.urls, this.ca);
     this.timeoutMs = settings.timeoutMs;
     this.#token = settings.token;
     this.#namespace = settings.namespace;
@@ -111,17 +114,17 @@ export class Transport {
     if (cause instanceof SchedError) return cause;
     const problem = codeOf(cause) ?? messageOf(cause);
     const message = UNTRUSTED.test(problem)
-      ? `The certificate of ${endpoint.url} is not trusted (${problem}). Set NODE_EXTRA_CA_CERTS to the CA's file.`
+      ? `The certificate of ${endpoint.url} is not trusted (${problem}). Set caFile or SCHED_CA_FILE to the CA's file.`
       : `${endpoint.url} is not responding (${problem}).`;
     return new SchedError({ code: UNAVAILABLE, message }, { cause });
   }
 
-  // Waits as long as the node passes health checks. Redirects are not followed: the API token is only for this URL.
-  #send(endpoint: Endpoint, path: string, options: http.RequestOptions, body?: string): Promise<IncomingMessage> {
+  // Waits as long as the node passes health checks.
+  #send(endpoint: Endpoint, path: string, options: HttpOptions, body?: string): Promise<IncomingMessage> {
     const url = new URL(endpoint.url + path);
     if (this.#namespace) url.searchParams.set("namespace", this.#namespace);
     return new Promise((resolve, reject) => {
-      const request = (url.protocol === "https:" ? https : http).request(url, options, (response) => {
+      const request = endpoint.request(url, options).on("response", (response) => {
         endpoint.recordResponse();
         resolve(response);
       });
@@ -141,6 +144,18 @@ export class Transport {
 export async function backOff(failures: number, signal?: AbortSignal): Promise<void> {
   const delayMs = Math.min(2_000, 100 * 1.3 ** failures) * (0.5 + Math.random() / 2);
   await sleep(delayMs, undefined, { signal }).catch(() => signal?.throwIfAborted());
+}
+
+// Node.js would treat an empty file as a request for its default CAs.
+function readCa(file: string): string {
+  try {
+    const pem = readFileSync(file, "utf8");
+    if (pem.includes("-----BEGIN CERTIFICATE-----")) return pem;
+    throw new Error("The file has no certificate in PEM format.");
+  } catch (cause) {
+    const message = `Cannot read certificates from '${file}' (caFile or SCHED_CA_FILE): ${messageOf(cause)}`;
+    throw new Error(message, { cause });
+  }
 }
 
 async function read(endpoint: Endpoint, response: IncomingMessage): Promise<unknown> {

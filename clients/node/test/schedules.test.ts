@@ -7,7 +7,13 @@ import { connect, deferred, eventually, type Json, NODE_URL, SILENT, work } from
 
 async function setUp() {
   const { sched, namespace, read } = await connect();
-  const transport = new Transport({ urls: [NODE_URL], namespace, token: undefined, timeoutMs: 60_000 });
+  const transport = new Transport({
+    urls: [NODE_URL],
+    namespace,
+    token: undefined,
+    caFile: undefined,
+    timeoutMs: 60_000,
+  });
 
   /** Starts a process of the build that declares these cron expressions, and lets it settle. */
   const deploy = async (crons: Record<string, string>, set = "app") => {

@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer, request as forward, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer as createTlsServer, type ServerOptions } from "node:https";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import type { TestContext } from "node:test";
@@ -79,8 +80,12 @@ export interface Exchange {
 }
 
 /** Starts a proxy in front of the node, in which a test can observe requests and inject faults. Returns its URL. */
-export async function proxy(t: TestContext, handle: (exchange: Exchange) => unknown): Promise<string> {
-  const server = createServer(async (request, response) => {
+export async function proxy(
+  t: TestContext,
+  handle: (exchange: Exchange) => unknown,
+  tls?: ServerOptions,
+): Promise<string> {
+  const server = (tls ? createTlsServer(tls) : createServer()).on("request", async (request, response) => {
     try {
       const raw = await text(request);
       const upstream = async () => {
@@ -100,7 +105,7 @@ export async function proxy(t: TestContext, handle: (exchange: Exchange) => unkn
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close().closeAllConnections());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return `${tls ? "https" : "http"}://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 /** A child process that is killed when its test ends. */

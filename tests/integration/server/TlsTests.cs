@@ -174,7 +174,7 @@ public sealed class TlsTests
     }
 
     [Fact]
-    public async Task After_the_fingerprint_is_confirmed_once_all_clients_trust_the_nodes()
+    public async Task After_the_fingerprint_is_confirmed_once_schedctl_trusts_the_nodes()
     {
         using var cluster = new ScheddCluster(1);
         var node = cluster[0];
@@ -196,10 +196,13 @@ public sealed class TlsTests
 
         Assert.Contains("anna", (await RunAsync("whoami")).Out, StringComparison.Ordinal);
         var stored = Path.Combine(home, "sched", "ca.pem");
-        Assert.Equal(authority.Out, await File.ReadAllTextAsync(stored, TestContext.Current.CancellationToken));
+        Assert.Equal(
+            $"# 127.0.0.1:{port}\n{authority.Out}",
+            await File.ReadAllTextAsync(stored, TestContext.Current.CancellationToken));
 
         // The dashboard link has the address that the user connects to, as with a load balancer or a forwarded port.
         var (added, missing) = ($"https://127.0.0.8:{port}", $"https://127.0.0.9:{port}");
+        Assert.Equal("", (await RunAsync("login", added, missing, "--fingerprint", print)).Error);
         Assert.StartsWith($"{added}/login?", (await RunAsync("dashboard", "-e", added)).Out, StringComparison.Ordinal);
         MessageAssert.Has((await RunAsync("whoami", "-e", missing)).Error, "127.0.0.8", "--tls-san");
 

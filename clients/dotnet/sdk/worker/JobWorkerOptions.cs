@@ -26,6 +26,13 @@ public sealed record JobWorkerOptions
     public string? TokenFile { get; init; }
 
     /// <summary>
+    /// A PEM file with the only CAs to trust for <c>https</c> endpoints. Other connections of the process are not
+    /// affected. Default: null, which uses <c>SCHED_CA_FILE</c>, or else the CA that <c>schedctl login</c> stored for
+    /// the endpoints, or else the system's CAs and <c>/etc/sched/ca.pem</c>.
+    /// </summary>
+    public string? CaFile { get; init; }
+
+    /// <summary>
     /// The namespace of the queues. Default: empty, which selects the API token's namespace, or <c>default</c> if the
     /// token can access several.
     /// </summary>

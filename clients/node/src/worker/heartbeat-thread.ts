@@ -8,20 +8,29 @@ import type { WorkerServices } from "./settings.js";
 // of standard error, because the logger and the console need the main thread.
 const SOURCE = `
 import { writeSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { json } from "node:stream/consumers";
 import { parentPort, workerData } from "node:worker_threads";
 
-const { ticks, sessionTtlMs, ownsProcess } = workerData;
+const { ticks, sessionTtlMs, ownsProcess, ca } = workerData;
 const jobs = new Map();
 parentPort.on("message", ([lease, job]) => (job ? jobs.set(lease, job) : jobs.delete(lease)));
 
+function sendHeartbeat(url, headers) {
+  const options = { method: "POST", headers, ca, signal: AbortSignal.timeout(${SILENCE_MS}) };
+  return new Promise((resolve, reject) => {
+    const request = (url.startsWith("https:") ? https : http).request(url, options, resolve);
+    request.on("error", reject).end('{"heartbeat":true}');
+  });
+}
+
 async function renew(lease, job) {
   for (const url of job.urls) {
-    const signal = AbortSignal.timeout(${SILENCE_MS});
-    const request = { method: "POST", headers: job.headers, body: '{"heartbeat":true}', redirect: "manual", signal };
-    const response = await fetch(url + "/v1/leases/" + lease, request).catch(() => undefined);
-    const body = await response?.json().catch(() => undefined);
-    if (response?.status === 410 || body?.cancelling) job.stoppedAt ??= performance.now();
-    if (response?.ok || response?.status === 410) return;
+    const response = await sendHeartbeat(url + "/v1/leases/" + lease, job.headers).catch(() => undefined);
+    const body = response && (await json(response).catch(() => undefined));
+    if (response?.statusCode === 410 || body?.cancelling) job.stoppedAt ??= performance.now();
+    if (response?.statusCode === 200 || response?.statusCode === 410) return;
   }
 }
 
@@ -63,7 +72,8 @@ export class HeartbeatThread {
 
     // Without execArgv, the thread would also load the application's preloaded modules.
     const url = new URL(`data:text/javascript,${encodeURIComponent(SOURCE)}`);
-    this.#thread = new Thread(url, { workerData: { ticks, sessionTtlMs, ownsProcess }, execArgv: [] });
+    const workerData = { ticks, sessionTtlMs, ownsProcess, ca: services.transport.ca };
+    this.#thread = new Thread(url, { workerData, execArgv: [] });
     this.#thread.on("error", (error) => this.#reportFailure(error));
   }
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import os
 from collections.abc import Callable, Coroutine, Iterable, Mapping
 from typing import Any, ParamSpec, Protocol, Self, TypeVar, Unpack, overload
 
@@ -49,6 +50,7 @@ class _Client:
         self,
         *urls: str,
         token: str | None = None,
+        ca_file: str | os.PathLike[str] | None = None,
         namespace: str | None = None,
         name: str | None = None,
         timeout: float = 30,
@@ -58,11 +60,13 @@ class _Client:
         Args:
             urls: The nodes. Default: SCHED_ENDPOINTS (comma-separated), or http://127.0.0.1:7070.
             token: The API token. Default: the content of SCHED_TOKEN_FILE, or SCHED_TOKEN.
+            ca_file: A PEM file with the only CAs to trust for https URLs. Other connections of the process are not
+                affected. Default: SCHED_CA_FILE, or the system's CAs.
             namespace: Default: SCHED_NAMESPACE, or the API token's only namespace.
             name: The application's name, which identifies its schedule set. Required to declare schedules.
             timeout: How long a request is retried, in seconds.
         """
-        self._core = Core(Transport(urls, token, namespace, timeout), name)
+        self._core = Core(Transport(urls, token, namespace, timeout, ca_file), name)
 
     def prepare(self, type: str, payload: object = None, **options: Unpack[JobOptions]) -> PreparedJob[Any]:
         """Returns a job of any type without submitting it. The payload is a JSON value, or bytes."""

@@ -60,12 +60,19 @@ class _Node:
 
 
 class Transport:
-    def __init__(self, urls: Sequence[str], token: str | None, namespace: str | None, timeout: float) -> None:
+    def __init__(
+        self,
+        urls: Sequence[str],
+        token: str | None,
+        namespace: str | None,
+        timeout: float,
+        ca_file: str | os.PathLike[str] | None,
+    ) -> None:
         urls = urls or (os.environ.get("SCHED_ENDPOINTS") or "http://127.0.0.1:7070").split(",")
         self.urls = [_check_url(url) for url in urls]
         self.token = (token or os.environ.get("SCHED_TOKEN", "")).strip()
         self.token_file = "" if token else os.environ.get("SCHED_TOKEN_FILE", "")
-        self.ca_file = os.environ.get("SCHED_CA_FILE", "")
+        self.ca_file = os.fspath(ca_file or os.environ.get("SCHED_CA_FILE", ""))
         self.namespace = namespace or os.environ.get("SCHED_NAMESPACE", "")
         self.timeout = timeout
         self._nodes = [_Node(url) for url in self.urls]
@@ -177,7 +184,8 @@ class Transport:
         try:
             return ssl.create_default_context(cafile=self.ca_file or None)
         except OSError as error:
-            raise SchedError(f"Cannot read certificates from '{self.ca_file}' (SCHED_CA_FILE): {error}.") from error
+            message = f"Cannot read certificates from '{self.ca_file}' (ca_file or SCHED_CA_FILE): {error}."
+            raise SchedError(message) from error
 
     async def _while_alive(self, node: _Node, operation: Awaitable[T], timeout: float) -> T:
         """Waits for an operation, but gives up early on a node that is frozen while its connections stay open."""

@@ -76,6 +76,18 @@ public sealed class RetryTests
         Assert.Equal(["http://one:1", "http://three:3"], _cluster.Endpoints);
     }
 
+    [Theory]
+    [InlineData("http://three:3")]
+    [InlineData("unix:/var/lib/sched/admin.sock")]
+    public void A_leader_hint_that_leaves_TLS_is_ignored(string leader)
+    {
+        using var connections = new Sched.Sdk.Internal.Connections(
+            ["https://one:1"], connect: null, new(null, null, TimeProvider.System), caFile: null);
+
+        Assert.False(connections.Follow(leader));
+        Assert.Equal("https://one:1", connections.Current);
+    }
+
     [Fact]
     public void An_unreachable_leader_is_tried_once()
     {

@@ -11,7 +11,7 @@ public sealed class TransportHintTests
     [Fact]
     public void An_untrusted_certificate_and_a_node_without_TLS_give_different_errors()
     {
-        Assert.Contains("SSL_CERT_FILE", HintOf(
+        Assert.Contains("SCHED_CA_FILE", HintOf(
             "https://n1:1", Secure("The remote certificate is invalid because of errors in the certificate chain")));
         MessageAssert.Mentions(HintOf("https://n1:1", Secure("Cannot determine the frame size")), "http://");
     }

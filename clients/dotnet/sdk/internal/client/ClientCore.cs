@@ -16,7 +16,7 @@ internal sealed class ClientCore : IDisposable
     public ClientCore(SchedClientOptions options)
         : this(Checked(options), new SerialExecutor(options.Scheduler), new Connections(
             options.Endpoints, options.Connect, new TokenSource(
-                options.Token, options.TokenFile, options.TimeProvider)))
+                options.Token, options.TokenFile, options.TimeProvider), options.CaFile))
     {
     }
 

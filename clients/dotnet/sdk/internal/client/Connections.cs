@@ -15,6 +15,7 @@ internal sealed class Connections : IDisposable
     private readonly List<GrpcChannel> _channels = [];
     private readonly IReadOnlyList<string> _endpoints;
     private readonly Func<string, CallInvoker> _connect;
+    private readonly NodeTrust _trust;
     private int _position;
     private string? _hint;
     private string? _failedHint;
@@ -22,7 +23,9 @@ internal sealed class Connections : IDisposable
     /// <param name="endpoints">The node URLs.</param>
     /// <param name="connect">Opens a connection to an endpoint. Null: a gRPC channel.</param>
     /// <param name="token">The caller's API token.</param>
-    public Connections(IReadOnlyList<string> endpoints, Func<string, CallInvoker>? connect, TokenSource token)
+    /// <param name="caFile">The caller's CA file, if any.</param>
+    public Connections(
+        IReadOnlyList<string> endpoints, Func<string, CallInvoker>? connect, TokenSource token, string? caFile)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
         if (endpoints.Count == 0)
@@ -33,6 +36,7 @@ internal sealed class Connections : IDisposable
 
         _endpoints = [.. endpoints.Select(static endpoint => TryRead(endpoint, "http")
             ?? throw new ArgumentException($"'{endpoint}' is not a valid endpoint. Use http://HOST:PORT."))];
+        _trust = new NodeTrust(caFile, _endpoints, Environment.GetEnvironmentVariable);
         _connect = endpoint => token.AddTo(connect?.Invoke(endpoint) ?? OpenChannel(endpoint));
     }
 
@@ -94,7 +98,8 @@ internal sealed class Connections : IDisposable
     }
 
     /// <summary>
-    /// Switches to the leader's address. Returns false if it is malformed or already the current endpoint.
+    /// Switches to the leader's address. Returns false if it is malformed, is less secure, or is already the
+    /// current endpoint.
     /// </summary>
     public bool Follow(string leader)
     {
@@ -105,8 +110,11 @@ internal sealed class Connections : IDisposable
             return false;
         }
 
+        // A node must not lead the client to an unencrypted port, or to an admin socket on the client's machine.
         var endpoint = TryRead(leader, Scheme);
-        if (endpoint is null || string.Equals(endpoint, Current, StringComparison.Ordinal))
+        if (endpoint is null || NodeSocket.Is(endpoint)
+            || (Scheme == Uri.UriSchemeHttps && new Uri(endpoint).Scheme != Scheme)
+            || string.Equals(endpoint, Current, StringComparison.Ordinal))
         {
             return false;
         }
@@ -142,19 +150,20 @@ internal sealed class Connections : IDisposable
     // Uri accepts a number alone, such as 7070, as an IPv4 address. The caller meant a port, so reject it.
     private static bool HasHostAndPort(string endpoint) => endpoint.Contains(':', StringComparison.Ordinal);
 
-    private static GrpcChannelOptions OptionsFor(string endpoint) => new()
+    private GrpcChannelOptions OptionsFor(string endpoint) => new()
     {
         // Ping a node after two idle seconds, with a one-second timeout. TCP alone would detect a partition or a hung
         // node much later.
         HttpHandler = new SocketsHttpHandler
         {
+            AllowAutoRedirect = false,
             ConnectTimeout = TimeSpan.FromSeconds(2),
             SslOptions = new SslClientAuthenticationOptions
             {
-                RemoteCertificateValidationCallback = static (_, node, chain, errors) =>
+                RemoteCertificateValidationCallback = (_, node, chain, errors) =>
                     NodeTrust.DescribeNameMismatch(node, errors) is { } mismatch
                         ? throw new NameMismatchException(mismatch)
-                        : NodeTrust.Trusts(node, chain, errors),
+                        : _trust.Trusts(node, chain, errors),
             },
             ConnectCallback = NodeSocket.ConnectorOf(endpoint),
             KeepAlivePingDelay = TimeSpan.FromSeconds(2),

@@ -16,8 +16,8 @@ internal static class TransportHint
         {
             if (cause is AuthenticationException && cause.Message.Contains("certificate", StringComparison.Ordinal))
             {
-                return " The node's certificate is not trusted. For schedctl, log in: schedctl login ADDRESS. Other "
-                    + "clients read trusted certificates from the file in SSL_CERT_FILE.";
+                return " The node's certificate is not trusted. Set SCHED_CA_FILE or the CaFile option to a file with "
+                    + "the cluster's CA, or log in: schedctl login URL.";
             }
 
             if (cause is AuthenticationException)

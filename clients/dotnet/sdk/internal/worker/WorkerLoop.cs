@@ -46,7 +46,7 @@ internal sealed partial class WorkerLoop : IDisposable
         _time = options.TimeProvider;
         _executor = executor;
         _connections = new Connections(options.Endpoints, options.Connect, new TokenSource(
-            options.Token, options.TokenFile, options.TimeProvider));
+            options.Token, options.TokenFile, options.TimeProvider), options.CaFile);
         _backoff = new Backoff(options.Random ?? new RandomBits().Next);
         _deadlineTimer = new DeadlineTimer(_time, executor, LookAtTimes);
         _leases = new LeaseTracker(

@@ -1,0 +1,119 @@
+using System.Security.Cryptography.X509Certificates;
+using Sched.Sdk;
+using Sched.Tests.Integration.Programs;
+using Sched.Tests.Nodes;
+using Xunit;
+
+namespace Sched.Tests.Integration.Trust;
+
+/// <summary>
+/// Each client sends its API token only to a node whose certificate is from its CA file, and trusts that CA for nothing
+/// else.
+/// </summary>
+public sealed class ClientTrustTests : IDisposable
+{
+    private const string Token = "secret";
+    private const string Rejected = "The other connection was rejected.";
+
+    // Each script calls the client, and then connects to the same URL without it.
+    private const string Python = $"""
+        import contextlib, http.client, ssl, sys
+        from schedclient import Sched, SchedError
+        with contextlib.suppress(SchedError):
+            Sched(sys.argv[1], ca_file=sys.argv[2], timeout=0).trigger("a")
+        try:
+            http.client.HTTPSConnection(sys.argv[1].removeprefix("https://")).connect()
+        except ssl.SSLCertVerificationError:
+            print("{Rejected}")
+        """;
+
+    private const string Node = $$"""
+        import { get } from "node:https";
+        import { Sched } from "schedclient";
+        const [url, caFile] = process.argv.slice(1);
+        await new Sched({ urls: [url], caFile, timeout: 1 }).trigger("a").catch(() => {});
+        get(url).on("error", () => console.log("{{Rejected}}"));
+        """;
+
+    private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("trust-");
+    private readonly X509Certificate2 _authority = TlsSite.NewAuthority();
+
+    public static TheoryData<string, bool> Clients => new()
+    {
+        { "dotnet", true }, { "schedctl", false },
+        { "python", true }, { "python", false }, { "node", true }, { "node", false },
+    };
+
+    private static CancellationToken Stop => TestContext.Current.CancellationToken;
+
+    public void Dispose()
+    {
+        _authority.Dispose();
+        _directory.Delete(recursive: true);
+    }
+
+    [Theory, MemberData(nameof(Clients))]
+    public async Task The_CA_is_trusted_only_by_the_client_and_no_redirect_is_followed(string client, bool isOption)
+    {
+        await using var node = await TlsSite.StartAsync(_authority);
+        await using var target = await TlsSite.StartAsync(_authority);
+        node.Respond = target.RedirectHereAsync;
+
+        await CallAsync(client, node.Url, isOption);
+
+        Assert.Equal([$"Bearer {Token}"], node.Requests.Distinct());
+        Assert.Empty(target.Requests);
+    }
+
+    [Theory, MemberData(nameof(Clients))]
+    public async Task A_certificate_from_another_CA_or_for_another_host_gets_no_token(string client, bool isOption)
+    {
+        using var other = TlsSite.NewAuthority();
+        await using var foreign = await TlsSite.StartAsync(other);
+        await using var misnamed = await TlsSite.StartAsync(_authority);
+
+        var url = misnamed.Url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
+        await CallAsync(client, foreign.Url, isOption);
+        await CallAsync(client, url, isOption);
+
+        Assert.Empty(foreign.Requests);
+        Assert.Empty(misnamed.Requests);
+    }
+
+    private async Task CallAsync(string client, string url, bool isOption)
+    {
+        var (directory, file) = (_directory.CreateSubdirectory($"{Guid.NewGuid()}").FullName, $"{_directory}/ca.pem");
+        await File.WriteAllTextAsync(file, _authority.ExportCertificatePem(), Stop);
+        if (client == "dotnet")
+        {
+            using var sched = new SchedClient(
+                new() { Endpoints = [url], Token = Token, CaFile = file, Timeout = TimeSpan.FromSeconds(3) });
+            await Assert.ThrowsAsync<SchedException>(() => sched.GetAsync("a", Stop));
+            using var http = new HttpClient();
+            await Assert.ThrowsAsync<HttpRequestException>(() => http.GetAsync(new Uri(url), Stop));
+            return;
+        }
+
+        var command = Install(client, directory, url, isOption ? file : "");
+        using var program = new RunningProgram(
+            command[0], command[1..], url, directory,
+            ("SCHED_TOKEN", Token), ("SCHED_CA_FILE", isOption ? null : file));
+        var end = await program.EndAsync();
+        Assert.True(client == "schedctl" || end.Out.Contains(Rejected, StringComparison.Ordinal), end.Text);
+    }
+
+    private static string[] Install(string client, string directory, params string[] arguments)
+    {
+        switch (client)
+        {
+            case "python":
+                PythonPackage.LinkInto(directory);
+                return ["python3", "-c", Python, .. arguments];
+            case "node":
+                NodePackage.LinkInto(directory);
+                return ["node", "--input-type=module", "-e", Node, .. arguments];
+            default:
+                return [Checkout.Schedctl, "whoami"];
+        }
+    }
+}
