@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 using Sched.Server.Health;
+using Sched.Tests.Wording;
 using Xunit;
 
 namespace Sched.Tests.Server;
