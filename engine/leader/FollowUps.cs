@@ -35,6 +35,9 @@ internal sealed partial class FollowUps(
     // Follow-ups whose records are corrupt on this node. This leader skips them, and they stay pending so that a later
     // leader can submit them.
     private readonly HashSet<FollowUp> _unreadable = [];
+
+    // Follow-ups of groups that failed. They are retried after all others, so that they cannot fill every group.
+    private readonly HashSet<FollowUp> _deferred = [];
     private bool _isActive;
     private bool _isRunning;
 
@@ -42,6 +45,7 @@ internal sealed partial class FollowUps(
     {
         _isActive = true;
         _unreadable.Clear();
+        _deferred.Clear();
         Wake();
     }
 
@@ -66,12 +70,12 @@ internal sealed partial class FollowUps(
 
     private async Task RunAsync()
     {
-        while (_isActive && List() is { Count: > 0 } owed)
+        while (_isActive && List() is var owed && owed.Count + _deferred.Count > 0)
         {
             try
             {
                 await Task.WhenAll(owed.Select(TrySubmitAsync));
-                if (List().Contains(owed[0]))
+                if (owed.Count > 0 && List().Contains(owed[0]))
                 {
                     throw new InvalidOperationException("The submit was applied, but the follow-up is still pending.");
                 }
@@ -80,7 +84,13 @@ internal sealed partial class FollowUps(
             {
                 // Retry after any error: unsubmitted follow-ups remain pending in the engine.
                 Log.CannotSubmit(logger, owed.Count, error);
+                _deferred.UnionWith(owed);
                 await Task.Delay(options.RetryDelay, time);
+            }
+
+            if (owed.Count < TogetherMax)
+            {
+                _deferred.Clear();
             }
         }
 
@@ -89,8 +99,8 @@ internal sealed partial class FollowUps(
 
     private IReadOnlyList<FollowUp> List() =>
     [
-        .. host.Read(engine => engine.History.ListFollowUps(TogetherMax + _unreadable.Count))
-            .Where(owed => !_unreadable.Contains(owed)).Take(TogetherMax),
+        .. host.Read(engine => engine.History.ListFollowUps(TogetherMax + _unreadable.Count + _deferred.Count))
+            .Where(owed => !_unreadable.Contains(owed) && !_deferred.Contains(owed)).Take(TogetherMax),
     ];
 
     private async Task TrySubmitAsync(FollowUp owed)

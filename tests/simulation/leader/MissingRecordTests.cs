@@ -145,6 +145,34 @@ public sealed class MissingRecordTests : IDisposable
     }
 
     [Fact]
+    public void Follow_ups_that_keep_failing_do_not_block_others_and_are_retried()
+    {
+        var spec = new JobSpec { Body = World.BodyOf(""), OnSuccess = World.FollowUp };
+        var jobs = Enumerable.Repeat(new NewJob { Spec = spec }, 70).ToArray();
+        long[] failing = [];
+        _leader.Run(async () => failing =
+        [
+            .. (await _leader.Runtime.ProposeAsync("test", new SubmitJobs(Namespace, ["mail"], jobs)))
+                .Result.Items[..65].Select(static job => job.Seq),
+        ]);
+        _store.ReadingJobs = read =>
+        {
+            if (read.Any(failing.Contains))
+            {
+                throw new InvalidOperationException();
+            }
+        };
+
+        var worker = StartWorker(slots: 1);
+        _leader.Rest(TimeSpan.FromSeconds(2));
+        Assert.Equal(70 + 5, worker.Started.Count);
+
+        failing = [];
+        _leader.Rest(TimeSpan.FromSeconds(1));
+        Assert.Empty(_leader.Read(static engine => engine.History.ListFollowUps(100)));
+    }
+
+    [Fact]
     public void Applying_a_change_to_a_lost_job_fails_instead_of_returning_not_found()
     {
         var store = new InMemoryJobStore();
