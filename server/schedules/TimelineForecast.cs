@@ -17,10 +17,17 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
     /// <summary>The shortest run or wait that counts as significant on the timeline.</summary>
     public const long LongMs = 60_000;
 
+    /// <summary>
+    /// The maximum number of runs to forecast beyond the planned occurrences, shared equally by the schedules. Limited
+    /// because the runs are sorted and grouped on the leader's scheduler.
+    /// </summary>
+    public const int ForecastRunsMax = 50_000;
+
     // The number of schedules scanned each time the engine lock is taken, which is about a millisecond of work.
     private const int LookedAtTogether = 500;
 
     private const int ReadTogether = 1_000;
+    private const int PlannedTogether = 1_000;
 
     // The maximum number of schedules to forecast beyond their two planned occurrences, because computing more fire
     // times can be slow.
@@ -48,7 +55,7 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
             [.. _asked.Take(AskedMax).Select(static each => each.Schedule.Revision)]);
         var zones = node.Zones;
         _coming.AddRange(await askCalendar(() => FindTimes(definitions, zones, epochUnixMs)));
-        Plan();
+        await PlanAsync();
         var runs = await ReadEndedAsync();
         runs.AddRange(_running.Concat(_coming).Where(run => run.DueMs >= fromMs && run.DueMs < toMs));
         return await new TimelineMapper(node, epochUnixMs, _nowMs).OfAsync(runs);
@@ -160,8 +167,9 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
                 var times = ScheduleTimesReader.Read(
                     ScheduleSpec.Parser.ParseFrom(template.Definition.Span), zones, budget,
                     CalendarCodec.Compile(calendar));
+                var countMax = found.Count + (ForecastRunsMax / definitions.Length);
                 for (var unixMs = epochUnixMs + afterMs;
-                    times.TryNextMoved(unixMs, out unixMs) && unixMs < epochUnixMs + toMs;)
+                    found.Count < countMax && times.TryNextMoved(unixMs, out unixMs) && unixMs < epochUnixMs + toMs;)
                 {
                     found.Add(new TimelineRun(schedule, unixMs - epochUnixMs));
                     if (schedule.Reason.Length > 0 && unixMs >= epochUnixMs + fromMs)
@@ -179,9 +187,10 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
         return found;
     }
 
-    private void Plan()
+    private async Task PlanAsync()
     {
         foreach (var workers in node.Host.Read(static engine => engine.Sessions.List(0, Limits.SessionsMax))
+            .Where(session => session.Queues.Any(_queues.ContainsKey))
             .GroupBy(static session => string.Join(' ', session.Queues.Order())))
         {
             var able = workers.Select(session => node.Runtime.FindWorker(session.Number))
@@ -191,7 +200,11 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
 
         _running.ForEach(_plan.AddRunning);
         _coming.Sort(static (one, other) => one.DueMs.CompareTo(other.DueMs));
-        _coming.Where(static run => run.Schedule.Reason.Length == 0).ToList().ForEach(_plan.Add);
+        foreach (var some in _coming.Where(static run => run.Schedule.Reason.Length == 0).Chunk(PlannedTogether))
+        {
+            Array.ForEach(some, _plan.Add);
+            await Task.Yield();
+        }
     }
 
     private async Task<List<TimelineRun>> ReadEndedAsync()

@@ -107,7 +107,9 @@ internal sealed class TimelinePlanner
             (startMs, before) = (freeMs, last);
         }
 
-        (run.StartMs, run.EndMs, run.Before) = (startMs, startMs + schedule.RunMs, before);
+        // A backlog of long runs can add up to millennia, so predictions end at the latest possible due time.
+        var endMs = Math.Max(startMs, Math.Min(startMs + schedule.RunMs, Limits.DueMsMax));
+        (run.StartMs, run.EndMs, run.Before) = (startMs, endMs, before);
         Take(run, slots);
     }
 
