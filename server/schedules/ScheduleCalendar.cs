@@ -131,7 +131,8 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
 
         public long MovedTo(long fireTimeMs) => Times.MovedTo(fireTimeMs);
 
-        public int DayOf(long ms) => Times.DayOf(ms);
+        // West of UTC, the first hours of 1970 fall on a local day in 1969. Day 0 leaves them out of the daily stats.
+        public int DayOf(long ms) => Math.Max(0, Times.DayOf(ms));
 
         public long EndOfDay(int day) => Times.EndOfDay(day);
 

@@ -86,7 +86,7 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
         for (var taken = 0; isThere && taken < places && occurrences.Count < OccurrencesMax;)
         {
             var dueMs = DueOf(fireTimeMs) - EarlyOf(fireTimeMs);
-            if (dueMs > Limits.DueMsMax)
+            if (Math.Max(fireTimeMs, dueMs) > Limits.DueMsMax)
             {
                 isThere = false;
                 break;

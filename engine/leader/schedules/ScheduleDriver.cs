@@ -271,6 +271,7 @@ internal sealed partial class ScheduleDriver(
                 _outdatedFrom = 0;
             }
 
+            await EndRejectedAsync(steps, applied.Result.Items, zones.Number);
             isDone = Array.TrueForAll(applied.Result.Items, static item => item.Code == ResultCode.Done);
         }
 
@@ -284,6 +285,29 @@ internal sealed partial class ScheduleDriver(
         return costly;
     }
 
+    // The engine would reject an out-of-bounds step on every retry, and the retries would fill the log and displace
+    // other schedules. So planning ends for its schedule. A rejected replacement is not retried in the first place.
+    private async Task EndRejectedAsync(ScheduleStep[] steps, ItemResult[] results, int zones)
+    {
+        List<ScheduleStep> ends = [];
+        foreach (var (step, result) in steps.Zip(results))
+        {
+            if (result.Code == ResultCode.OutOfBounds && step.ReplacesMs is null)
+            {
+                Log.Rejected(logger, step.Schedule);
+                ends.Add(new ScheduleStep(step.Schedule, step.Revision, step.AfterMs, null, [], IsLast: true)
+                {
+                    Calendar = step.Calendar is { } plan ? new CalendarPlan(plan.Revision) : null,
+                });
+            }
+        }
+
+        if (ends.Count > 0)
+        {
+            await lanes.ProposeAsync(new PlanOccurrences([.. ends]) { Zones = zones });
+        }
+    }
+
     private static partial class Log
     {
         [LoggerMessage(
@@ -293,5 +317,9 @@ internal sealed partial class ScheduleDriver(
         [LoggerMessage(3, LogLevel.Warning, "The time zone data {Version} could not be installed. The next leader "
             + "will try again.")]
         public static partial void CannotInstall(ILogger logger, string version, Exception error);
+
+        [LoggerMessage(4, LogLevel.Error, "The next occurrences of schedule {Schedule} are outside the supported "
+            + "range, so it will no longer fire. Change the schedule's times.")]
+        public static partial void Rejected(ILogger logger, long schedule);
     }
 }

@@ -6,16 +6,37 @@ namespace Sched.Tests.Simulation.Leader;
 
 /// <summary>
 /// When the engine rejects a command that the leader itself proposed, the work stays pending. The leader must back off
-/// before proposing it again, so that a persistent fault does not fill the log.
+/// before proposing it again, or give up if it can never succeed, so that a persistent fault does not fill the log.
 /// </summary>
 public sealed class RejectedStepTests : IDisposable
 {
-    private readonly FaultFreeLeader _leader = new(new FaultyCalendar());
+    private readonly FaultyCalendar _calendar = new();
+    private readonly FaultFreeLeader _leader;
+
+    public RejectedStepTests() => _leader = new FaultFreeLeader(_calendar);
 
     public void Dispose() => _leader.Dispose();
 
     [Fact]
     public void Rejected_occurrences_are_proposed_again_only_after_a_delay()
+    {
+        _calendar.IsStuck = true;
+
+        Assert.InRange(PutAndCountProposals(), 3, 20);
+    }
+
+    [Fact]
+    public void Out_of_bounds_occurrences_end_the_planning_of_their_schedule_only()
+    {
+        _calendar.Day = int.MinValue;
+        Assert.Equal(2, PutAndCountProposals());
+
+        _calendar.Day = 1;
+        Assert.Equal(1, PutAndCountProposals());
+        Assert.Equal([0, 2], _leader.Schedules().Select(static schedule => schedule.Armed.Count).Order());
+    }
+
+    private int PutAndCountProposals()
     {
         var proposed = 0;
         _leader.Applied += applied => proposed += applied.Entry.Commands.OfType<PlanOccurrences>().Count();
@@ -26,13 +47,18 @@ public sealed class RejectedStepTests : IDisposable
             await _leader.PauseAsync(TimeSpan.FromSeconds(1));
         });
 
-        Assert.InRange(proposed, 2, 20);
+        return proposed;
     }
 
-    /// <summary>A calendar that returns invalid day numbers, which the engine rejects.</summary>
+    /// <summary>A calendar that can return invalid days and times, which the engine rejects.</summary>
     private sealed class FaultyCalendar : ICalendar, ISchedule
     {
         private readonly PeriodicCalendar _calendar = new(3_600_000);
+
+        public int Day { get; set; } = 1;
+
+        /// <summary>If true, the next fire time is not after the previous fire time.</summary>
+        public bool IsStuck { get; set; }
 
         public InstallTimeZoneData? Own => null;
 
@@ -45,11 +71,15 @@ public sealed class RejectedStepTests : IDisposable
         public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) =>
             this;
 
-        public int DayOf(long ms) => int.MinValue;
+        public int DayOf(long ms) => Day;
 
         public long EndOfDay(int day) => _calendar.EndOfDay(day);
 
-        public bool TryNext(long afterMs, out long fireTimeMs) => _calendar.TryNext(afterMs, out fireTimeMs);
+        public bool TryNext(long afterMs, out long fireTimeMs)
+        {
+            fireTimeMs = afterMs;
+            return IsStuck || _calendar.TryNext(afterMs, out fireTimeMs);
+        }
 
         public bool TryPrevious(long beforeMs, out long fireTimeMs) => _calendar.TryPrevious(beforeMs, out fireTimeMs);
     }
