@@ -10,17 +10,25 @@ internal static class Times
 {
     private const int NanosecondsPerMs = 1_000_000;
 
+    // The first millisecond of the year 1 and the last of the year 9999. Times outside this range cannot be formatted.
+    private const long UnixMsMin = -62_135_596_800_000;
+    private const long UnixMsMax = 253_402_300_799_999;
+
+    /// <summary>Converts a time to Unix milliseconds, rounding up, but never into the year 10000.</summary>
     public static long CeilingMs(Timestamp time) =>
-        (time.Seconds * 1_000) + ((time.Nanos + NanosecondsPerMs - 1) / NanosecondsPerMs);
+        Math.Min(UnixMsMax, (time.Seconds * 1_000) + ((time.Nanos + NanosecondsPerMs - 1) / NanosecondsPerMs));
 
     public static long CeilingMs(Duration duration) =>
         (duration.Seconds * 1_000) + ((duration.Nanos + NanosecondsPerMs - 1) / NanosecondsPerMs);
 
     public static Timestamp ToTimestamp(long epochUnixMs, long ms) => FromUnixMs(epochUnixMs + ms);
 
+    /// <summary>Returns a valid timestamp, clamped to the years 1 to 9999.</summary>
     public static Timestamp FromUnixMs(long unixMs) => new()
     {
-        Seconds = Math.DivRem(unixMs, 1_000, out var rest),
+        // Divide a non-negative number, because the nanoseconds of a time before 1970 must not be negative.
+        Seconds = Math.DivRem(Math.Clamp(unixMs, UnixMsMin, UnixMsMax) - UnixMsMin, 1_000, out var rest)
+            + (UnixMsMin / 1_000),
         Nanos = (int)rest * NanosecondsPerMs,
     };
 
