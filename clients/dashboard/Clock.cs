@@ -74,9 +74,12 @@ public sealed partial class Clock(DateTimeOffset now, TimeZoneInfo zone)
         ? $"{(text.Length == 5 ? "at" : "on")} {text}"
         : char.IsAsciiLetterUpper(text[0]) ? $"on {text}" : text;
 
-    /// <summary>Converts the times in a server message to the viewer's time zone.</summary>
-    public string InText(string text) => UtcTime().Replace(text, time => Format(DateTimeOffset.Parse(
-        time.Value, CultureInfo.InvariantCulture)));
+    /// <summary>
+    /// Converts the times in a server message to the viewer's time zone. Text that only resembles a time, such as a
+    /// queue name, is left unchanged.
+    /// </summary>
+    public string InText(string text) => UtcTime().Replace(text, match =>
+        DateTimeOffset.TryParse(match.Value, CultureInfo.InvariantCulture, out var time) ? Format(time) : match.Value);
 
     /// <summary>When something is due: <c>tonight 02:30</c>, or <c>now</c> if that time has passed.</summary>
     public string Due(DateTimeOffset time) => time > Now ? Format(time) : "now";
