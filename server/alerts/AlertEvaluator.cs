@@ -152,7 +152,9 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             listed = Cut(listedMax).ToList();
         }
 
-        return [.. listed, .. hidden];
+        // An alert that is only counted keeps firing if it has fired before.
+        var counted = _found.ExceptBy(listed.Select(static alert => alert.Key), static alert => alert.Key);
+        return [.. listed, .. hidden, .. counted.Select(static alert => alert with { IsHidden = true })];
     }
 
     private IEnumerable<DetectedAlert> Cut(int listedMax)
@@ -354,7 +356,11 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     {
         var stubborn = new List<(long Seq, uint Queue, long FailedMs)>();
         node.Host.Locked(engine => engine.Runs.ListRepeatedlyFailing(AttemptsMin, FailedRunsMax, stubborn));
-        return stubborn;
+
+        // Only the first runs are read, so namespaces take turns.
+        return node.Host.Read(engine => stubborn.GroupBy(run => engine.Queues.Get(run.Queue).Namespace)
+            .SelectMany(static runs => runs.Index()).OrderBy(static each => each.Index)
+            .Select(static each => each.Item).ToList());
     }
 
     // Alerts on jobs that keep returning to the queue. Schedule runs that were released or snoozed are excluded,

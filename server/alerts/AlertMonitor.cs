@@ -31,6 +31,9 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     // The maximum number of notifications per proposal, so that they fit into one log entry together with their alerts.
     private const int MessagesPerEntry = 25;
 
+    // The length to which the texts of an oversized notification are cut. Two texts and two names then always fit.
+    private const int ShortTextCharsMax = 400;
+
     // Cluster-wide alerts that only the leader raises. Their keys omit the leader's name so that they survive a leader
     // change.
     private static readonly string[] OfGroup =
@@ -134,14 +137,9 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
             _closed.Remove(key);
         }
 
-        // If a condition clears before its alert fires, reset its timer. Do not resolve a firing alert while its kind
-        // has an "N more alerts" summary, because it may be one of those N.
-        var counted = found.Where(static firingAlert => !firingAlert.IsHidden)
-            .Select(static firingAlert => firingAlert.Key)
-            .Where(static key => key.Object.Length == 0).ToHashSet();
+        // If a condition clears before its alert fires, reset its timer.
         var gone = _seen.Where(pair => pair.Value.LastAt != now && (!open.ContainsKey(pair.Key)
-            || (!counted.Contains(pair.Key with { Object = "" })
-                && node.Time.GetElapsedTime(pair.Value.LastAt) >= TimeoutFor(pair.Key, pair.Value))))
+            || node.Time.GetElapsedTime(pair.Value.LastAt) >= TimeoutFor(pair.Key, pair.Value)))
             .Select(static pair => pair.Key).ToArray();
         var over = Array.FindAll(gone, open.ContainsKey);
         await WriteAsync(over, news, open);
@@ -158,6 +156,9 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
 
     private async Task WriteAsync(AlertKey[] over, List<Alert> news, Dictionary<AlertKey, Alert> open)
     {
+        // The engine would not store alerts beyond its limit, so they would look new and trigger a notification on
+        // every check.
+        var evicted = AlertCapacity.Fit(open.Values.ExceptBy(over, static alert => alert.Key), news);
         var perEntry = Math.Max(1, MessagesPerEntry / Math.Max(1, _targets.All.Count));
         HashSet<AlertKey> changed =
             [.. over, .. news.Select(static alert => alert.Key).Where(key => !open.ContainsKey(key))];
@@ -170,23 +171,31 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
         foreach (var some in over.Chunk(perEntry))
         {
             var ended = Array.ConvertAll(some, key => open[key]);
-            await node.Runtime.ProposeAsync(EntryHeader.LeaderName, new ChangeAlerts([], some)
-            {
-                Notifications = NoticesOf(ended, isOver: true, labelled),
-            });
+            await ProposeAsync(new ChangeAlerts([], some) { Notifications = NoticesOf(ended, isOver: true, labelled) });
         }
 
-        // Drop new alerts that exceed the engine's limit. The engine would not store them, so they would look new and
-        // trigger a notification on every check.
-        var capacity = Limits.AlertsMax - open.Count + over.Length;
-        news.RemoveAll(alert => !open.ContainsKey(alert.Key) && --capacity < 0);
+        // An evicted alert is not resolved, so no notification is sent.
+        foreach (var some in evicted.Chunk(MessagesPerEntry))
+        {
+            await ProposeAsync(new ChangeAlerts([], some));
+        }
+
         foreach (var some in news.Chunk(perEntry))
         {
             var begun = Array.FindAll(some, alert => !open.ContainsKey(alert.Key));
-            await node.Runtime.ProposeAsync(EntryHeader.LeaderName, new ChangeAlerts(some, [])
-            {
-                Notifications = NoticesOf(begun, isOver: false, labelled),
-            });
+            await ProposeAsync(
+                new ChangeAlerts(some, []) { Notifications = NoticesOf(begun, isOver: false, labelled) });
+        }
+    }
+
+    // Keys, causes and notifications are cut to the engine's limits, so a rejection is a bug. It is reported as a
+    // failed check, and the remaining changes are still written.
+    private async Task ProposeAsync(ChangeAlerts change)
+    {
+        var code = (await node.Runtime.ProposeAsync(EntryHeader.LeaderName, change)).Result.Code;
+        if (code != ResultCode.Done)
+        {
+            Checks.Report("alert changes", new InvalidOperationException($"The changes were rejected: {code}."));
         }
     }
 
@@ -234,9 +243,24 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
                from target in targets
                where NotificationChannels.Wants(target, message, labelled?.Contains((target.Name, alert.Key)) ?? true)
                select new NewNotification(
-                   target.Name,
-                   new V1.AlertNotification { Alert = message, IsResolved = isOver, At = now }.ToByteArray()),
+                   target.Name, BodyOf(new V1.AlertNotification { Alert = message, IsResolved = isOver, At = now })),
         ];
+    }
+
+    /// <summary>Serializes a notification. If it exceeds the engine's limit, shortens its texts.</summary>
+    internal static byte[] BodyOf(V1.AlertNotification notice)
+    {
+        if (notice.CalculateSize() > Limits.NotificationBytesMax)
+        {
+            notice = notice.Clone();
+            notice.Alert.Message = ErrorFingerprinter.Cut(notice.Alert.Message, ShortTextCharsMax);
+            notice.Alert.Unaffected = ErrorFingerprinter.Cut(notice.Alert.Unaffected, ShortTextCharsMax);
+
+            // A truncated command could select the wrong jobs.
+            notice.Alert.Command = "";
+        }
+
+        return notice.ToByteArray();
     }
 
     // How long a condition must be clear before its alert resolves. Flapping alerts wait longer. So do alerts inherited

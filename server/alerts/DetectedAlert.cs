@@ -9,6 +9,9 @@ namespace Sched.Server.Alerts;
 /// <param name="Count">The number of affected jobs.</param>
 internal sealed record DetectedAlert(AlertKey Key, long Count)
 {
+    /// <summary>The key, with its object truncated to the length that the engine stores.</summary>
+    public AlertKey Key { get; } = Key with { Object = ErrorFingerprinter.Cut(Key.Object, Limits.IdCharsMax) };
+
     /// <summary>
     /// If true, this result keeps an existing alert firing but never fires a new one. Used, for example, when another
     /// alert has the same cause.

@@ -19,7 +19,9 @@ internal sealed record NotificationMessage(string Title, string Text, string Jso
     public static NotificationMessage Of(string cluster, string page, AlertNotification notice)
     {
         var alert = notice.Alert;
-        var title = alert.Message.Length > TitleMax ? $"{alert.Message[..TitleMax]}..." : alert.Message;
+        var title = alert.Message.Length > TitleMax
+            ? $"{ErrorFingerprinter.Cut(alert.Message, TitleMax)}..."
+            : alert.Message;
         var since = alert.Since.ToDateTime().ToString("yyyy-MM-dd HH:mm", CultureInfo.InvariantCulture);
         string[] lines = notice.IsResolved
             ?

@@ -57,7 +57,8 @@ internal sealed partial class AlertChecks(NodeAlerts alerts, ILogger logger)
         (_failedBefore, _failed) = (_failed, []);
     }
 
-    private void Report(string name, Exception error)
+    /// <summary>Records that a check has failed in this round.</summary>
+    public void Report(string name, Exception error)
     {
         // These are expected when the node loses leadership or shuts down.
         if (error is NotLeaderException or CommitUnknownException or OperationCanceledException || !_failed.Add(name))
