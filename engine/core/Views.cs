@@ -326,6 +326,9 @@ public sealed record SessionView(
     public long OpenedMs { get; init; }
     public string WorkerVersion { get; init; } = "";
 
+    /// <summary>The caller that opened the session. The session counts against that client's limit.</summary>
+    public string Client { get; init; } = "";
+
     /// <summary>
     /// When the session may lease its next run, or null if it is not quarantined. A session is quarantined if its
     /// recent runs failed while other sessions' runs succeeded.

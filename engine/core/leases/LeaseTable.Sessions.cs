@@ -94,6 +94,7 @@ internal sealed partial class LeaseTable
             OpenedMs = entry.ClockMs,
             WorkerName = open.WorkerName,
             WorkerVersion = open.WorkerVersion,
+            Client = entry.Caller,
             IsInOrder = open.IsInOrder,
         };
         _sessions.Add(session.Number, session);

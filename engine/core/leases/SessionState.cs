@@ -15,6 +15,9 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
     public string WorkerName { get; set; } = "";
     public string WorkerVersion { get; set; } = "";
 
+    /// <summary>See <see cref="SessionView.Client"/>.</summary>
+    public string Client { get; set; } = "";
+
     /// <summary>See <see cref="OpenSession.IsInOrder"/>.</summary>
     public bool IsInOrder { get; set; }
 
@@ -50,6 +53,7 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
         OpenedMs = fields.Pass(OpenedMs);
         WorkerName = fields.Pass(WorkerName);
         WorkerVersion = fields.Pass(WorkerVersion);
+        Client = fields.Pass(Client);
         IsInOrder = fields.Pass(IsInOrder);
         Leased = fields.Pass(Leased);
         LeasedBytes = fields.Pass(LeasedBytes);
@@ -68,5 +72,6 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
         IsExpiring = IsExpiring,
         OpenedMs = OpenedMs,
         WorkerVersion = WorkerVersion,
+        Client = Client,
     };
 }

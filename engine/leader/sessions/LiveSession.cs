@@ -20,6 +20,7 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public SessionId Id => view.Id;
     public uint Namespace => view.Namespace;
     public string WorkerName => view.WorkerName;
+    public string Client => view.Client;
     public long TtlMs => view.TtlMs;
     public IReadOnlyList<uint> Queues => view.Queues;
 
@@ -34,9 +35,6 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
 
     /// <summary>The worker's remote address; empty if it has not connected to this leader.</summary>
     public string Address { get; set; } = "";
-
-    /// <summary>The client whose session quota this session counts against.</summary>
-    public string Client { get; set; } = "";
 
     /// <summary>See <see cref="WorkerHello.Types"/>.</summary>
     public IReadOnlyList<string> Types { get; set; } = [];

@@ -204,7 +204,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         }
 
         NoteAbandoned(session);
-        (session.Client, session.Address, session.Types) = (caller, hello.Address ?? caller, hello.Types);
+        (session.Address, session.Types) = (hello.Address ?? caller, hello.Types);
         (session.IsWithoutStream, session.IsForOneTake) = (hello.IsWithoutStream, hello.IsForOneTake);
         session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), applied.Index)
         {
