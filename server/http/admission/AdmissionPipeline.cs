@@ -35,7 +35,8 @@ internal static class AdmissionPipeline
 
         // Each branch has its own routes. A request that matches no branch receives status 404.
         var transcoder = services.GetRequiredService<JsonTranscoder>();
-        Map(RequestKind.Grpc, branch => branch.Use(GrpcErrors.DescribeAsync).UseRouting().UseEndpoints(mapGrpc));
+        Map(RequestKind.Grpc, branch => branch.Use(services.GetRequiredService<RoleFilter>().CheckAsync)
+            .Use(GrpcErrors.DescribeAsync).UseRouting().UseEndpoints(mapGrpc));
         Map(RequestKind.HttpApi, branch => branch.Run(transcoder.HandleAsync));
         Map(RequestKind.Ping, branch => branch.Run(transcoder.HandleAsync));
         Map(RequestKind.Health, branch => branch.UseRouting().UseEndpoints(mapHealth));

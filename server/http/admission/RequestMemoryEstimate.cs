@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections.Frozen;
+using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Sched.V1;
 
@@ -11,44 +12,71 @@ namespace Sched.Server.Http;
 /// </summary>
 internal static class RequestMemoryEstimate
 {
-    private const int BytesPerObject = 512;
+    /// <summary>A request of up to this length cannot exceed its allowance, so it needs no estimate.</summary>
+    public const int FreeRequestBytes = 2 * FreeBytes / BytesPerObject;
+
+    public const int BytesPerObject = 512;
+
+    /// <summary>A string or a list item, without its contents.</summary>
+    public const int BytesPerValue = 32;
 
     // The protobuf parser's nesting limit. Recursing deeper here could overflow the stack.
     private const int ParserDepthMax = 100;
 
-    // Each request may contain this many objects before they count against the client's memory quota. This is enough
-    // for 1,000 jobs with a few headers and labels each.
-    private const int FreeObjects = 20_000;
+    // The allowance of each request, which does not count against the client's memory quota. It is small because a poll
+    // or a wait keeps its request for a long time.
+    private const int FreeBytes = 256 * BytesPerObject;
+
+    // The allowance of bulk submissions and acks. It is enough for 1,000 jobs with a few headers and labels each.
+    private const int FreeBulkBytes = 20_000 * BytesPerObject;
 
     private static readonly Dictionary<MessageDescriptor, Shape> Shapes = [];
 
-    private static readonly FrozenDictionary<string, Shape> ByMethod = PublicCalls.All.ToFrozenDictionary(
-        static method => $"/{method.Service.FullName}/{method.Name}", static method => ShapeOf(method.InputType));
+    private static readonly FrozenDictionary<string, (MessageDescriptor Type, Shape Shape, MessageDescriptor Json)>
+        ByMethod = PublicCalls.All.ToFrozenDictionary(
+            static method => $"/{method.Service.FullName}/{method.Name}",
+            static method => (method.InputType, ShapeOf(method.InputType), JsonBodyOf(method)));
 
-    /// <param name="method">The request path. The estimate is 0 if it is not a gRPC method.</param>
-    /// <param name="request">The request, including its message header.</param>
-    public static long Of(string? method, in ReadOnlySequence<byte> request)
+    /// <summary>Returns the bytes that parsing a request allocates beyond its allowance.</summary>
+    /// <param name="method">The path of the RPC. The estimate is 0 if there is no such RPC.</param>
+    /// <param name="request">The JSON body, or the gRPC message including its header.</param>
+    /// <param name="isJson">Whether the request is JSON.</param>
+    public static long Of(string method, in ReadOnlySequence<byte> request, bool isJson)
     {
-        if (method is null || !ByMethod.TryGetValue(method, out var shape))
+        if (!ByMethod.TryGetValue(method, out var input))
         {
             return 0;
         }
 
-        var reader = new SequenceReader<byte>(request);
-        reader.Advance(MessageReader.HeadBytes);
-        return BytesPerObject * Math.Max(0, CountObjects(ref reader, reader.Length, shape, depth: 0) - FreeObjects);
+        var reader = new SequenceReader<byte>(request.Slice(Math.Min(request.Length, MessageReader.HeadBytes)));
+        var bytes = isJson
+            ? JsonMemoryEstimate.Of(request, input.Json)
+            : BytesOf(ref reader, reader.Length, input.Shape, depth: 0);
+        var isBulk = input.Type == SubmitJobsRequest.Descriptor || input.Type == WorkerMessage.Descriptor;
+        return Math.Max(0, bytes - (isBulk ? FreeBulkBytes : FreeBytes));
     }
 
-    // Counts the objects that parsing would allocate, including one per unknown field.
-    private static long CountObjects(ref SequenceReader<byte> reader, long end, Shape shape, int depth)
+    private static MessageDescriptor JsonBodyOf(MethodDescriptor method) =>
+        HttpRoute.All.FirstOrDefault(route => route.Call == method) is { Body: not ("" or "*") and var body }
+            ? method.InputType.FindFieldByName(body).MessageType
+            : method.InputType;
+
+    // The parser keeps unknown fields, so each of them counts as an object.
+    private static long BytesOf(ref SequenceReader<byte> reader, long end, Shape shape, int depth)
     {
-        var objects = 1L;
+        long bytes = BytesPerObject;
         while (reader.Consumed < end)
         {
             var tag = ReadNumber(ref reader);
-            var field = tag >> 3;
-            var isKnown = field < (ulong)shape.Fields.Length && shape.Fields[field].IsKnown;
-            objects += isKnown ? 0 : 1;
+            if ((WireFormat.WireType)(tag & 7) == WireFormat.WireType.StartGroup)
+            {
+                // No message has groups, so the parser may take all that follows for unknown fields.
+                bytes += reader.Remaining / 2 * BytesPerObject;
+                reader.AdvanceToEnd();
+                break;
+            }
+
+            var field = tag >> 3 < (ulong)shape.Fields.Length ? shape.Fields[tag >> 3] : default;
             var length = (tag & 7) switch
             {
                 0 => 0 * ReadNumber(ref reader),
@@ -58,15 +86,17 @@ internal static class RequestMemoryEstimate
                 _ => 0UL,
             };
             var next = reader.Consumed + (long)Math.Min(length, (ulong)reader.Remaining);
-            if (isKnown && shape.Fields[field].Message is { } inner && depth < ParserDepthMax)
+            bytes += field switch
             {
-                objects += CountObjects(ref reader, next, inner, depth + 1);
-            }
-
+                { IsKnown: false } => BytesPerObject,
+                { Message: { } inner } when depth < ParserDepthMax => BytesOf(ref reader, next, inner, depth + 1),
+                { IsPacked: true } => BytesPerValue + (sizeof(long) * (next - reader.Consumed)),
+                _ => BytesPerValue,
+            };
             reader.Advance(Math.Max(0, next - reader.Consumed));
         }
 
-        return objects;
+        return bytes;
     }
 
     private static ulong ReadNumber(ref SequenceReader<byte> reader)
@@ -89,11 +119,13 @@ internal static class RequestMemoryEstimate
         if (!Shapes.TryGetValue(type, out var shape))
         {
             var fields = type.Fields.InFieldNumberOrder();
-            Shapes[type] = shape = new Shape(new (bool, Shape?)[fields.Count == 0 ? 0 : fields[^1].FieldNumber + 1]);
+            Shapes[type] = shape = new Shape(new Field[fields.Count == 0 ? 0 : fields[^1].FieldNumber + 1]);
             foreach (var field in fields)
             {
-                shape.Fields[field.FieldNumber] =
-                    (true, field.FieldType == FieldType.Message ? ShapeOf(field.MessageType) : null);
+                shape.Fields[field.FieldNumber] = new Field(
+                    IsKnown: true,
+                    IsPacked: field is { IsRepeated: true, FieldType: not (FieldType.String or FieldType.Bytes) },
+                    field.FieldType == FieldType.Message ? ShapeOf(field.MessageType) : null);
             }
         }
 
@@ -101,5 +133,7 @@ internal static class RequestMemoryEstimate
     }
 
     /// <summary>A message type's fields, indexed by field number.</summary>
-    private sealed record Shape((bool IsKnown, Shape? Message)[] Fields);
+    private sealed record Shape(Field[] Fields);
+
+    private readonly record struct Field(bool IsKnown, bool IsPacked, Shape? Message);
 }

@@ -123,8 +123,9 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         bytes = (isWhole, length) switch
         {
             (false, _) => Math.Max(length, SmallBytes),
-            (true, <= SmallBytes) => 0,
-            _ => length + RequestMemoryEstimate.Of(context.Request.Path, buffer),
+            (true, <= RequestMemoryEstimate.FreeRequestBytes) => 0,
+            _ => (length <= SmallBytes ? 0 : length) + RequestMemoryEstimate.Of(
+                MethodOf(context), buffer, isJson: RequestClass.Of(context).Kind == RequestKind.HttpApi),
         };
 
         // Consume nothing: the gRPC library reads the complete request itself, and rejects it if it is too long.
@@ -137,6 +138,13 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
         seen = length;
         return isWhole;
     }
+
+    private static string MethodOf(HttpContext context) => RequestClass.Of(context).Kind switch
+    {
+        RequestKind.Grpc => context.Request.Path.Value ?? "",
+        RequestKind.HttpApi => JsonTranscoder.MethodOf(context),
+        _ => "",
+    };
 
     private async ValueTask HoldAsync(HttpContext context, MemoryReservation held, long bytes)
     {
@@ -157,7 +165,9 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
 
     private async ValueTask HoldAsHolderAsync(HttpContext context, MemoryReservation held, long bytes)
     {
-        var client = CallerHeaders.ClientOf(context, await authenticator.FindAsync(context));
+        var principal = await authenticator.FindAsync(context);
+        RoleFilter.ThrowIfDenied(MethodOf(context), principal);
+        var client = CallerHeaders.ClientOf(context, principal);
         ApiErrors.ThrowIf(held.TryHold(_held, client, bytes) ? null : ApiErrors.TooMuchHeld(client, _held.PerClient));
     }
 

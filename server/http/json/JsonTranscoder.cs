@@ -48,10 +48,11 @@ internal sealed class JsonTranscoder(
                 return;
             }
 
-            // Reading a large body is expensive, so authenticate first.
-            await authenticator.FindAsync(context);
+            // Reading a large body is expensive, so authenticate and check the role first.
+            var principal = await authenticator.FindAsync(context);
             (route, var path) = Find(context);
             context.Features.Set(route);
+            RoleFilter.ThrowIfDenied(NameOf(route), principal);
             var request = route.Read(path, context.Request.Query, await BodyAsync(context));
             TakeKeyAsId(context, request, route);
             TraceHeaders.CopyToJobs(context.Request, request);

@@ -3,10 +3,14 @@ namespace Sched.Wire.Api.Json;
 /// <summary>Thrown when JSON is not a valid message. The exception message suggests a fix.</summary>
 public sealed class JsonFieldException : FormatException
 {
+    // Paths and texts are truncated because they echo the input, and each enclosing object copies them.
+    private const int CharsMax = 2_000;
+
     /// <param name="path">The field path, such as <c>job.retry.backoff</c>. Empty for the whole message.</param>
     /// <param name="why">The error text, which follows the field name in the message.</param>
     public JsonFieldException(string path, string why)
-        : base(path.Length == 0 ? $"The message {why}" : $"Field \"{path}\" {why}") => (Path, Why) = (path, why);
+        : base(path.Length == 0 ? $"The message {Short(why)}" : $"Field \"{Short(path)}\" {Short(why)}") =>
+        (Path, Why) = (Short(path), Short(why));
 
     /// <summary>Combines several errors.</summary>
     private JsonFieldException(JsonFieldException[] all)
@@ -36,4 +40,8 @@ public sealed class JsonFieldException : FormatException
             ? $"is unknown. Did you mean \"{meant}\"?"
             : $"is unknown. Known fields: {string.Join(", ", names)}.");
     }
+
+    private static string Short(string text) => text.Length <= CharsMax
+        ? text
+        : $"{text.AsSpan(0, char.IsLowSurrogate(text[CharsMax]) ? CharsMax - 1 : CharsMax)}...";
 }

@@ -264,6 +264,9 @@ public static partial class JsonReader
         var message = type.Parser.ParseFrom(ByteString.Empty);
         if (message is FieldMask mask)
         {
+            ThrowIfTooMany(
+                value.ValueKind == JsonValueKind.Array ? value.GetArrayLength() : Text(value, path).AsSpan().Count(','),
+                path);
             mask.Paths.AddRange(value.ValueKind == JsonValueKind.Array
                 ? value.EnumerateArray().Select(each => Text(each, path))
                 : Text(value, path).Split(','));

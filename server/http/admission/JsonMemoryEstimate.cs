@@ -1,0 +1,80 @@
+using System.Buffers;
+using System.Text;
+using System.Text.Json;
+using Google.Protobuf.Reflection;
+using Sched.Wire.Api;
+using Sched.Wire.Api.Json;
+using static Sched.Server.Http.RequestMemoryEstimate;
+
+namespace Sched.Server.Http;
+
+/// <summary>
+/// Estimates the memory that <see cref="JsonReader"/> needs for a body, for the same quota as gRPC. The objects in a
+/// payload are not parsed into messages, so they count only as values.
+/// </summary>
+internal static class JsonMemoryEstimate
+{
+    // Twice as much as for gRPC, because the reader also allocates each message's path and its set of seen fields.
+    private const int BytesPerMessage = 2 * BytesPerObject;
+
+    public static long Of(ReadOnlySequence<byte> body, MessageDescriptor type)
+    {
+        var mark = Encoding.UTF8.Preamble;
+        var hasMark = new SequenceReader<byte>(body).IsNext(mark);
+        var reader = new Utf8JsonReader(
+            body.Slice(hasMark ? mark.Length : 0), new JsonReaderOptions { MaxDepth = Nesting.LevelsMax });
+        var bytes = 0L;
+        try
+        {
+            if (reader.Read())
+            {
+                Add(ref reader, type, ref bytes);
+            }
+        }
+        catch (JsonException)
+        {
+            // The parser stops at the same error.
+        }
+
+        return bytes;
+    }
+
+    // Adds the value at the reader's position. The type is null unless the value becomes a message, or a list of them.
+    private static void Add(ref Utf8JsonReader reader, MessageDescriptor? type, ref long bytes)
+    {
+        bytes += type is null ? BytesPerValue : type.IsMapEntry ? BytesPerObject : BytesPerMessage;
+        if (reader.TokenType == JsonTokenType.StartArray)
+        {
+            while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+            {
+                Add(ref reader, type, ref bytes);
+            }
+        }
+        else if (reader.TokenType == JsonTokenType.StartObject)
+        {
+            while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
+            {
+                var field = type is null ? null : FieldOf(ref reader, type);
+                bytes += BytesPerValue * (field?.Within.Length ?? 0);
+                reader.Read();
+                var inner = field?.Field is { FieldType: FieldType.Message } known ? known.MessageType : null;
+
+                // Each entry of a map is a message.
+                Add(ref reader, type is { IsMapEntry: true } ? type : inner, ref bytes);
+            }
+        }
+    }
+
+    private static JsonField? FieldOf(ref Utf8JsonReader reader, MessageDescriptor type)
+    {
+        try
+        {
+            return JsonShape.Of(type).Find(reader.GetString()!);
+        }
+        catch (InvalidOperationException)
+        {
+            // The name is not valid text. The parser reports that, but continues with the next field.
+            return null;
+        }
+    }
+}
