@@ -9,6 +9,9 @@ public interface IClusterLog : IClusterView
     /// <summary>True for the ID of a node that was removed from the cluster.</summary>
     bool IsDismissed(string nodeId);
 
+    /// <summary>True if a node of this name was removed, and no member has the name now.</summary>
+    bool IsDismissedName(string name);
+
     /// <summary>
     /// Leader only: catches up a joining node and adds it as a member. Returns false if the node is unreachable or
     /// still behind; retry in that case.

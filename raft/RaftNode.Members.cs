@@ -22,6 +22,9 @@ public sealed partial class RaftNode
     /// <summary>True if the node with this ID was removed from the cluster.</summary>
     public bool IsDismissed(string nodeId) => _members.Members.IsDismissed(nodeId);
 
+    /// <inheritdoc/>
+    public bool IsDismissedName(string name) => _members.Members.IsDismissedName(name);
+
     /// <summary>
     /// Makes this node a member of a new cluster, before startup. Call this only if all members agree that this node
     /// has never taken part in the cluster, because a node that has voted and then lost its disk could vote twice in

@@ -22,7 +22,7 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
 
     private readonly ImmutableHashSet<EndPoint> _members;
 
-    // The IDs of removed nodes, oldest first.
+    // The removed nodes, oldest first, each as "ID NAME".
     private readonly ImmutableArray<string> _dismissed;
 
     public MemberSet(IEnumerable<ClusterMember> members)
@@ -35,7 +35,7 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
         (_members, _dismissed) = (members, dismissed);
         Members = [.. members.Cast<ClusterMember>().OrderBy(static member => member.Name, StringComparer.Ordinal)];
         Bytes = Encode(Members.Select(static member => member.ToText()).Concat(
-            dismissed.Select(static nodeId => DismissedMark + nodeId)));
+            dismissed.Select(static node => DismissedMark + node)));
     }
 
     /// <summary>The members, sorted by name.</summary>
@@ -83,7 +83,15 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
     /// <summary>
     /// True if the node with this ID was removed from the cluster. It must restart with an empty directory.
     /// </summary>
-    public bool IsDismissed(string nodeId) => _dismissed.Contains(nodeId);
+    public bool IsDismissed(string nodeId) =>
+        _dismissed.Any(node => node.AsSpan(0, node.IndexOf(' ', StringComparison.Ordinal) is >= 0 and var end
+            ? end
+            : node.Length).SequenceEqual(nodeId));
+
+    /// <summary>True if a node of this name was removed, and no member has the name now.</summary>
+    public bool IsDismissedName(string name) =>
+        _dismissed.Any(node => node.EndsWith($" {name}", StringComparison.Ordinal))
+        && Members.All(member => member.Name != name);
 
     /// <summary>Returns the same members with their addresses updated from the given list.</summary>
     public MemberSet SeenAt(IEnumerable<ClusterMember> places)
@@ -96,9 +104,9 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
         => _members.Contains(address) ? this : new MemberSet(_members.Add(address), _dismissed);
 
     public IClusterConfiguration<EndPoint> Remove(EndPoint address)
-        => !_members.TryGetValue(address, out var member) ? this : new MemberSet(
+        => Members.FirstOrDefault(address.Equals) is not { } member ? this : new MemberSet(
             _members.Remove(address),
-            [.. _dismissed.Append(((ClusterMember)member).NodeId).TakeLast(DismissedMax)]);
+            [.. _dismissed.Append($"{member.NodeId} {member.Name}").TakeLast(DismissedMax)]);
 
     bool IDataTransferObject.TryGetMemory(out ReadOnlyMemory<byte> memory)
     {

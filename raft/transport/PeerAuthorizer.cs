@@ -1,8 +1,8 @@
 namespace Sched.Raft;
 
 /// <summary>
-/// Decides which nodes can exchange Raft messages with this node. Membership is not checked: a lagging node must follow
-/// a leader that is not in its list yet.
+/// Decides which nodes can exchange Raft messages with this node. A holder of the cluster secret need not be in the
+/// member list, so that a lagging node can follow a new member. A certificate of an external CA must name a member.
 /// </summary>
 internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
 {
@@ -24,9 +24,17 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
             ? $"Node '{peer.Name}' has the node ID of '{known.Name}'."
             : null;
 
+    /// <summary>Returns why a node that has connected may not send requests; null if it may.</summary>
+    public string? ErrorOfCaller(PeerHello peer, PeerCertificate? certificate) =>
+        certificate is not { IsOfSecret: false }
+        || members.Members.Find(peer.NodeId)?.Name == peer.Name
+        || (members.Members.Find(options.Self.NodeId) is null && options.IsExpected(certificate))
+            ? null
+            : $"Node '{peer.Name}' is not in the member list of '{Own.Name}'.";
+
     /// <summary>Returns an error if the responding node is not the expected member; otherwise null.</summary>
     public static string? FaultOfCalled(PeerHello peer, ClusterMember called) =>
-        peer.NodeId == called.NodeId ? null
+        peer.NodeId == called.NodeId && peer.Name == called.Name ? null
             : peer.Name == called.Name
             ? $"Node '{peer.Name}' has a new data directory, so it has lost its log and its vote. Replace the "
                 + "node: schedctl cluster replace."

@@ -45,11 +45,16 @@ public sealed class PeerCertificate
     public IReadOnlyList<string> Names { get; }
 
     /// <summary>
-    /// True if the certificate belongs to the given node. A secret-derived certificate must contain the node ID. An
-    /// externally issued certificate may contain the node name instead, because the ID is unknown when it is issued.
+    /// True if the certificate is derived from the cluster secret. Its holder can then issue any other node's
+    /// certificate, whereas an external CA vouches only for the names.
     /// </summary>
-    public bool IsOf(string nodeId, string name) =>
-        Names.Contains(nodeId) || (!_tls.Keys.AreOfSecret && Names.Contains(name));
+    public bool IsOfSecret => _tls.Keys.AreOfSecret;
+
+    /// <summary>
+    /// True if the certificate belongs to the given node. A secret-derived certificate must contain the node ID. An
+    /// externally issued certificate must contain the node name, because the ID is unknown when it is issued.
+    /// </summary>
+    public bool IsOf(string nodeId, string name) => Names.Contains(IsOfSecret ? nodeId : name);
 
     public override string ToString() => string.Join(", ", Names.Distinct());
 }

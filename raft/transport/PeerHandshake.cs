@@ -44,6 +44,11 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer rules, TimeSpan
         try
         {
             var peer = Read(greeting, certificate);
+            if (rules.ErrorOfCaller(peer, certificate) is { } fault)
+            {
+                throw new InvalidDataException(fault);
+            }
+
             frames.Outgoing.Write(rules.Own.ToBytes());
             await frames.SendAsync(token).ConfigureAwait(false);
             return new AuthenticatedPeer(peer, certificate, frames);

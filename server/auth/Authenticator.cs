@@ -38,8 +38,10 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
     /// <exception cref="RpcException">Authentication failed.</exception>
     public Principal FindForwarded(ServerCallContext context, long? number)
     {
-        // Require a peer certificate; otherwise any local process could have sent the call.
-        var isMember = !tokens.AreNeeded || PeerConnectionTag.CertificateOf(context) is not null;
+        // Require a member's certificate; otherwise any local process could have sent the call.
+        var isMember = PeerConnectionTag.CertificateOf(context) is null
+            ? !tokens.AreNeeded
+            : PeerMember.Of(context) is { Removed.IsCancellationRequested: false };
         return !isMember || number is null ? throw AuthErrors.TokenRequired().ToException()
             : number == 0 ? Principal.Administrator
             : tokens.Find(number.Value) ?? throw AuthErrors.Rejected().ToException();

@@ -142,22 +142,24 @@ internal sealed partial class ClusterEndpoint(
         });
 
     public override Task<MemberChange> AddMember(AddMemberRequest request, ServerCallContext context) =>
+        AddMemberAsync(request, Caller.Of(context).Text, context.CancellationToken);
+
+    /// <summary>Adds a member for a caller that is already authorized.</summary>
+    public Task<MemberChange> AddMemberAsync(AddMemberRequest request, string caller, CancellationToken token) =>
         node.Scheduler.RunAsync(async () =>
         {
             ThrowIf(FieldValidator.Name("name", request.Name));
             ThrowIf(request.Replaces.Length == 0 ? null : FieldValidator.Name("replaces", request.Replaces));
-            var caller = Caller.Of(context).Text;
             if (request is { RaftAddress: "", PeerAddress: "" })
             {
-                return await memberChanges.AddWaitingAsync(
-                    request.Name, request.Replaces, caller, context.CancellationToken);
+                return await memberChanges.AddWaitingAsync(request.Name, request.Replaces, caller, token);
             }
 
             var member = new MemberAddress(
                 request.Name,
-                await EndPointOfAsync("raft_address", request.RaftAddress, context.CancellationToken),
-                await EndPointOfAsync("peer_address", request.PeerAddress, context.CancellationToken));
-            return await memberChanges.AddAsync(member, request.Replaces, caller, context.CancellationToken);
+                await EndPointOfAsync("raft_address", request.RaftAddress, token),
+                await EndPointOfAsync("peer_address", request.PeerAddress, token));
+            return await memberChanges.AddAsync(member, request.Replaces, caller, token);
         });
 
     public override Task<MemberChange> RemoveMember(RemoveMemberRequest request, ServerCallContext context) =>

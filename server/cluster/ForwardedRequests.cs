@@ -59,7 +59,8 @@ internal sealed class ForwardedRequests(
         {
             // Check leadership here, because these submissions bypass ForwardingInterceptor.
             ApiErrors.ThrowIf(route.IsHere ? null : route.NoLeader());
-            var caller = new Caller(authenticator.FindForwarded(context, submit.Token), submit.Caller);
+            var caller = new Caller(
+                authenticator.FindForwarded(context, submit.Token), CallerHeaders.Via(context, submit.Caller));
             ApiErrors.ThrowIf(MethodPermissions.Check(
                 MethodPermissions.Submitting, caller, MethodPermissions.NamespaceOf(submit.Request, caller.Principal)));
             answer.Response = await jobs.SubmitAsync(submit.Request, caller, context.CancellationToken);

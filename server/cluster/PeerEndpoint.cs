@@ -14,20 +14,43 @@ namespace Sched.Server.Cluster;
 /// <param name="raft">The log on disk; null if the node has no data directory.</param>
 internal sealed class PeerEndpoint(
     Replica node, NodeAlerts alerts, NodeReportBuilder reports, LocalMember member, ForwardedRequests forwarded,
-    OutputStore? output, RaftNode? raft) : PeerService.PeerServiceBase
+    ClusterEndpoint cluster, OutputStore? output, RaftNode? raft) : PeerService.PeerServiceBase
 {
     public override async Task<NodeReport> Exchange(NodeReport request, ServerCallContext context)
     {
         ThrowIfOther(request, context);
-        await member.AcceptAsync(request, context.GetHttpContext().Connection.RemoteIpAddress);
+        await member.AcceptAsync(
+            request, context.GetHttpContext().Connection.RemoteIpAddress, PeerConnectionTag.CertificateOf(context));
         return reports.Make();
     }
 
     public override Task<NodeReport> Announce(NodeReport request, ServerCallContext context)
     {
         ThrowIfOther(request, context);
-        member.RecordWaiting(request);
-        return Task.FromResult(reports.Make());
+        member.RecordWaiting(request, PeerConnectionTag.CertificateOf(context));
+        return Task.FromResult(reports.MakeForNonMember());
+    }
+
+    public override async Task<V1.Cluster> ListMembers(GetClusterRequest request, ServerCallContext context) => new()
+    {
+        Members =
+        {
+            (await cluster.GetCluster(request, context)).Members.Select(static each => new Member
+            {
+                Name = each.Name,
+                RaftAddress = each.RaftAddress,
+                PeerAddress = each.PeerAddress,
+                IsLeader = each.IsLeader,
+            }),
+        },
+    };
+
+    public override Task<MemberChange> Join(AddMemberRequest request, ServerCallContext context)
+    {
+        ApiErrors.ThrowIf(member.JoinError(request.Name, PeerConnectionTag.CertificateOf(context)));
+        request.Replaces = "";
+        var address = CallerHeaders.NameOf(context.GetHttpContext().Connection.RemoteIpAddress);
+        return cluster.AddMemberAsync(request, $"{request.Name} ({address})", context.CancellationToken);
     }
 
     public override Task<NodeIdentity> Identify(IdentifyRequest request, ServerCallContext context) =>
@@ -35,9 +58,10 @@ internal sealed class PeerEndpoint(
 
     public override Task<BarrierResponse> Barrier(BarrierRequest request, ServerCallContext context)
     {
+        var caller = request.BackupBy.Length == 0 ? "" : CallerHeaders.Via(context, request.BackupBy);
         return node.Scheduler.RunAsync(async () => new BarrierResponse
         {
-            Index = await ClusterEndpoint.StepAsync(node, request.BackupBy, context.CancellationToken),
+            Index = await ClusterEndpoint.StepAsync(node, caller, context.CancellationToken),
         });
     }
 

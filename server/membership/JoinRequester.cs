@@ -9,8 +9,8 @@ using Sched.V1;
 namespace Sched.Server.Membership;
 
 /// <summary>
-/// Asks the <c>--join</c> cluster to add this node, retrying until it is a member. The cluster secret authorizes the
-/// request. The leader applies the same checks as for <c>schedctl cluster add</c>: a node that has lost its disk is
+/// Asks the <c>--join</c> cluster to add this node, retrying until it is a member. The node's certificate authorizes
+/// the request. The leader applies the same checks as for <c>schedctl cluster add</c>: a node that has lost its disk is
 /// rejected.
 /// </summary>
 internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, IClusterLog raft) : IMonitor
@@ -59,11 +59,11 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
         }
 
         using var limit = new CallTimeout(Timeout, node.Time, token);
-        var options = new CallOptions(CallerHeaders.OfNode(node.Settings.Name), cancellationToken: limit.Token);
+        var options = new CallOptions(cancellationToken: limit.Token);
         try
         {
             using var any = peers.Connect(new MemberAddress("", place, place));
-            var cluster = await ClientOf(any).GetClusterAsync(new GetClusterRequest(), options);
+            var cluster = await ClientOf(any).ListMembersAsync(new GetClusterRequest(), options);
             if (cluster.Members.FirstOrDefault(static member => member.IsLeader) is not { } leader)
             {
                 return "It has no leader.";
@@ -72,7 +72,7 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
             var own = node.Settings.Own;
             using var link = peers.Connect(new MemberAddress(
                 leader.Name, IPEndPoint.Parse(leader.RaftAddress), IPEndPoint.Parse(leader.PeerAddress)));
-            await ClientOf(link).AddMemberAsync(
+            await ClientOf(link).JoinAsync(
                 new AddMemberRequest { Name = own.Name, RaftAddress = $"{own.Raft}", PeerAddress = $"{own.Peer}" },
                 options);
             return "";
@@ -84,7 +84,7 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
         }
     }
 
-    private static ClusterService.ClusterServiceClient ClientOf(PeerLink link) => new(link.Invoker);
+    private static PeerService.PeerServiceClient ClientOf(PeerLink link) => new(link.Invoker);
 
     private static partial class Log
     {

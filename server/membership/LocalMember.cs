@@ -21,6 +21,8 @@ internal sealed class LocalMember(
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
+    private readonly PeerAccess _access = new(self, peers, raft);
+
     public bool IsOutside => status.IsOutside;
 
     /// <summary>True once this node's own member list contains it.</summary>
@@ -40,8 +42,15 @@ internal sealed class LocalMember(
     public Task JoinAsync(AdmitRequest request) => join(request);
 
     /// <summary>Accepts the report in a peer's request, or throws the reason for rejecting the peer.</summary>
-    public async Task AcceptAsync(NodeReport report, IPAddress? from)
+    public async Task AcceptAsync(NodeReport report, IPAddress? from, PeerCertificate? certificate)
     {
+        if (!_access.MayUpdateMembers(certificate))
+        {
+            throw RejectionOf(report) is { } reason
+                ? new RpcException(new Status(StatusCode.FailedPrecondition, reason))
+                : _access.NotMember(certificate!);
+        }
+
         // Adopt the sender's member list before the check below: the sender may be a member that this node does not
         // know yet.
         await AdoptMembersAsync(report);
@@ -68,13 +77,27 @@ internal sealed class LocalMember(
     }
 
     /// <summary>Records the address of a node that is waiting to become a member.</summary>
-    public void RecordWaiting(NodeReport report)
+    public void RecordWaiting(NodeReport report, PeerCertificate? certificate)
     {
         if (peers.Mismatch(report) is null && !raft.IsDismissed(report.NodeId))
         {
-            peers.RecordWaiting(MemberAddress.Of(report), isAdmitted: report.ClusterId.Length > 0);
+            // Auto-replace adds a node that reports having been admitted, so do not believe a removed node.
+            peers.RecordWaiting(
+                MemberAddress.Of(report),
+                isAdmitted: report.ClusterId.Length > 0 && !_access.HasRemovedName(certificate));
         }
     }
+
+    /// <summary>Returns why the holder of a certificate may not add itself under a name; null if it may.</summary>
+    public ApiError? JoinError(string name, PeerCertificate? certificate) => certificate switch
+    {
+        null when node.Settings.NeedsTokens => AuthErrors.TokenRequired(),
+        { IsOfSecret: false } when !certificate.Names.Contains(name) =>
+            ApiErrors.CannotJoin(name, $"its certificate is for {certificate}. It must name the node"),
+        _ when _access.HasRemovedName(certificate) => ApiErrors.CannotJoin(
+            name, $"its certificate names a removed node. An administrator can add it: schedctl cluster add {name}"),
+        _ => null,
+    };
 
     /// <summary>Adopts the cluster time and the member list from the report in a peer's response.</summary>
     public Task FollowAsync(NodeReport report)

@@ -239,8 +239,20 @@ internal sealed partial class MemberChanges(
         var outgoing = raft.Members.FirstOrDefault(old => old.Name == replaces
             && (old.Name == member.Name || old.Raft.Equals(member.Raft) || old.Peer.Equals(member.Peer)));
         var joining = new JoinProgress(member);
-        joining.Ended = TakeInAsync(joining, outgoing, caller);
+        joining.Ended = RunAsync();
         return joining;
+
+        async Task RunAsync()
+        {
+            try
+            {
+                await TakeInAsync(joining, outgoing, caller);
+            }
+            finally
+            {
+                peers.Joining = null;
+            }
+        }
     }
 
     // The outgoing member is removed only after the new node has been admitted and checked. The admission is on the new
@@ -269,6 +281,7 @@ internal sealed partial class MemberChanges(
                 ThrowIfTaken(report.NodeId, member.Name);
                 ThrowIfOutdated(report, member.Name);
                 await MakeRoomAsync(outgoing, report, caller);
+                peers.Joining = member with { NodeId = report.NodeId };
                 lastSeenAt = node.Time.GetTimestamp();
                 RecordProgress(joining, report);
                 if (report.TotalFetchBytes == 0 && await ListAsync(member, report.NodeId))
@@ -355,8 +368,10 @@ internal sealed partial class MemberChanges(
         {
             return await client.AdmitAsync(request, cancellationToken: limit.Token);
         }
-        catch (RpcException e) when (e.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled)
+        catch (RpcException e)
+            when (e.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.PermissionDenied)
         {
+            // A new node denies the request until the members in its settings have told it of this leader.
             return null;
         }
     }

@@ -24,7 +24,6 @@ internal sealed partial class NodeAnnouncer(
 
     // The open connections, by peer address. Only one round of announcements runs at a time.
     private readonly Dictionary<IPEndPoint, PeerLink> _links = [];
-    private MemberAddress[] _listed = [];
     private PeriodicTask? _loop;
     private string? _lastRejection;
     private bool _isMember;
@@ -78,7 +77,7 @@ internal sealed partial class NodeAnnouncer(
         var responses = await AnnounceAsync((await FindTargetsAsync(token)).DistinctBy(static it => it.Peer), token);
         var members = MembersIn(responses.Select(static it => it.Report).MaxBy(static it => it?.MembersVersion));
         _hasFoundCluster = members.Count > 0;
-        _listed = _hasFoundCluster ? [.. members.Select(MemberAddress.Of)] : _listed;
+        peers.Reported = _hasFoundCluster ? [.. members.Select(MemberAddress.Of)] : peers.Reported;
         var rejection = responses.Select(static it => it.Rejection).FirstOrDefault(static it => it is not null);
         if (rejection is not null && rejection != _lastRejection)
         {
@@ -90,7 +89,7 @@ internal sealed partial class NodeAnnouncer(
     // The settings may not name the leader, so this also uses the members that other nodes have reported.
     private async Task<IEnumerable<MemberAddress>> FindTargetsAsync(CancellationToken token)
     {
-        List<MemberAddress> targets = [.. await search.LookUpAsync(), .. _listed];
+        List<MemberAddress> targets = [.. await search.LookUpAsync(), .. peers.Reported];
         if (peers.LastCaller is { } caller)
         {
             targets.Add(MemberAddress.Of(caller));

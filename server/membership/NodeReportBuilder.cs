@@ -30,6 +30,26 @@ internal sealed class NodeReportBuilder(
         return bytes;
     }
 
+    /// <summary>The part of the report that a non-member needs to form or join a cluster.</summary>
+    public NodeReport MakeForNonMember()
+    {
+        var all = Make();
+        return new NodeReport
+        {
+            Cluster = all.Cluster,
+            ClusterId = all.ClusterId,
+            Name = all.Name,
+            NodeId = all.NodeId,
+            Format = all.Format,
+            Version = all.Version,
+            Forming = all.Forming,
+            NeedsTokens = all.NeedsTokens,
+            Members = { all.Members },
+            MembersVersion = all.MembersVersion,
+            MemberList = all.MemberList,
+        };
+    }
+
     public NodeReport Make()
     {
         var (digest, digestIndex, level) = node.Host.Read(

@@ -111,7 +111,7 @@ internal sealed partial class PeerExchange(
             // A response with the member's name but a different node ID means that the member has lost its disk.
             // MEMBER_DATA_LOST reports that, so nothing is logged here.
         }
-        catch (RpcException e) when (e.StatusCode == StatusCode.FailedPrecondition)
+        catch (RpcException e) when (e.StatusCode is StatusCode.FailedPrecondition or StatusCode.PermissionDenied)
         {
             // The members also reject a node that is still catching up to join them, which is not an error.
             if (!await member.RetireIfRemovedAsync() && member.IsListed

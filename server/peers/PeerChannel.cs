@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using Grpc.Net.Client;
 using Sched.Raft;
 
@@ -13,7 +14,8 @@ internal static class PeerChannel
 {
     /// <param name="peer">The address of the peer listener.</param>
     /// <param name="tls">The TLS configuration; null for plain text on loopback.</param>
-    public static GrpcChannel Open(IPEndPoint peer, PeerTls? tls) =>
+    /// <param name="name">The name that an externally issued certificate must contain; empty for any.</param>
+    public static GrpcChannel Open(IPEndPoint peer, PeerTls? tls, string name = "") =>
         GrpcChannel.ForAddress($"http://{peer}", new GrpcChannelOptions
         {
             HttpHandler = new SocketsHttpHandler
@@ -24,7 +26,7 @@ internal static class PeerChannel
                 ActivityHeadersPropagator = null,
 
                 // Encrypt here and not in the HTTP library, because the keys may change while the channel is open.
-                ConnectCallback = tls is null ? null : (_, token) => ConnectAsync(peer, tls, token),
+                ConnectCallback = tls is null ? null : (_, token) => ConnectAsync(peer, tls, name, token),
 
                 PooledConnectionLifetime = tls is null ? Timeout.InfiniteTimeSpan : PeerTls.ConnectionAgeMax,
 
@@ -42,7 +44,8 @@ internal static class PeerChannel
         });
 
     [SuppressMessage("Reliability", "CA2000", Justification = "The stream closes the socket, or else the handler.")]
-    private static async ValueTask<Stream> ConnectAsync(IPEndPoint peer, PeerTls tls, CancellationToken token)
+    private static async ValueTask<Stream> ConnectAsync(
+        IPEndPoint peer, PeerTls tls, string name, CancellationToken token)
     {
         var socket = new Socket(peer.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
@@ -52,7 +55,10 @@ internal static class PeerChannel
             options.ApplicationProtocols = [SslApplicationProtocol.Http2];
             var secure = new SslStream(new NetworkStream(socket, ownsSocket: true));
             await secure.AuthenticateAsClientAsync(options, token);
-            return secure;
+            var found = new PeerCertificate(tls, (X509Certificate2)secure.RemoteCertificate!);
+            return found.IsOfSecret || name.Length == 0 || found.Names.Contains(name)
+                ? secure
+                : throw new AuthenticationException($"The certificate at {peer} is for {found}, not for '{name}'.");
         }
         catch (AuthenticationException e)
         {

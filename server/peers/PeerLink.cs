@@ -22,7 +22,7 @@ internal sealed class PeerLink : IDisposable
     public PeerLink(MemberAddress member, TimeProvider time, PeerTls? tls, CallInvoker? invoker)
     {
         (Member, _time, Clock) = (member, time, new MemberClock(time));
-        _channel = invoker is null ? PeerChannel.Open(member.Peer, tls) : null;
+        _channel = invoker is null ? PeerChannel.Open(member.Peer, tls, member.Name) : null;
         Invoker = invoker ?? _channel!.CreateCallInvoker();
     }
 

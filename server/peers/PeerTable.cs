@@ -33,6 +33,15 @@ internal sealed class PeerTable : IDisposable
         Update(settings.Members);
     }
 
+    /// <summary>Raised after the members have changed, on any thread.</summary>
+    public event Action? Changed;
+
+    /// <summary>The node that this node, as the leader, has admitted and is catching up; null if none.</summary>
+    public MemberAddress? Joining { get; set; }
+
+    /// <summary>The members that other nodes have reported to this node while it is not a member.</summary>
+    public IReadOnlyList<MemberAddress> Reported { get; set; } = [];
+
     /// <summary>All members, including this node if it is one.</summary>
     public IReadOnlyList<MemberAddress> Members => _members;
 
@@ -67,7 +76,21 @@ internal sealed class PeerTable : IDisposable
             _former.AddRange(old.Except(others));
             (_members, _others) = (members, others);
         }
+
+        Changed?.Invoke();
     }
+
+    /// <summary>
+    /// Whether a certificate names a member of the cluster that this node is about to join. If the settings name no
+    /// other node, there is nothing to compare with, and the first cluster to admit this node gets it.
+    /// </summary>
+    public bool IsExpected(PeerCertificate certificate) => Reported is { Count: > 0 } reported
+        ? reported.Any(member => certificate.Names.Contains(member.Name))
+        : IsConfigured(certificate) || _settings is { Members.Count: 1, Join: null };
+
+    /// <summary>Whether a certificate names a member in this node's settings.</summary>
+    public bool IsConfigured(PeerCertificate certificate) =>
+        _settings.Members.Any(member => certificate.Names.Contains(member.Name));
 
     /// <summary>Adopts the replicated member list, unless this node has none yet.</summary>
     public void Follow(IReadOnlyList<ClusterMember> members)

@@ -28,7 +28,7 @@ internal static class CallerHeaders
     {
         if (IsForwarded(context))
         {
-            return Uri.UnescapeDataString(context.RequestHeaders.GetValue(Header)!);
+            return Via(context, Uri.UnescapeDataString(context.RequestHeaders.GetValue(Header)!));
         }
 
         var address = NameOf(context.GetHttpContext().Connection.RemoteIpAddress);
@@ -76,9 +76,11 @@ internal static class CallerHeaders
     }
 
     /// <summary>
-    /// Headers for a request that the node sends on its own behalf. The peer authenticates the node by its certificate.
+    /// Appends the forwarding member, as its certificate names it, to the caller that it has reported. So the audit log
+    /// shows which node vouched for the caller.
     /// </summary>
-    public static Metadata OfNode(string name) => new() { { Header, name }, { TokenHeader, "0" } };
+    public static string Via(ServerCallContext context, string caller) =>
+        PeerMember.Of(context) is { } member ? $"{caller} (via {member.Name})" : caller;
 
     /// <summary>The key for per-client limits: the token name, or else the client's address.</summary>
     public static string ClientOf(HttpContext context) => ClientOf(context, context.Features.Get<Caller>()?.Principal);

@@ -82,6 +82,8 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
 
     // The membership never changes.
     public bool IsDismissed(string nodeId) => false;
+
+    public bool IsDismissedName(string name) => false;
     public Task<bool> AddMemberAsync(ClusterMember member, CancellationToken token) => Task.FromResult(false);
     public Task<bool> RemoveMemberAsync(ClusterMember member, CancellationToken token) => Task.FromResult(false);
     public Task TakeMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();

@@ -23,7 +23,7 @@ internal static class JoinPreflight
     {
         using var channel = PeerChannel.Open(
             peer, new PeerTls(PeerKeys.FromSecrets(secrets, nodeId: name), TimeProvider.System));
-        var cluster = await AskAsync(new ClusterService.ClusterServiceClient(channel), peer, name);
+        var cluster = await AskAsync(new PeerService.PeerServiceClient(channel), peer);
         if (cluster.Members.FirstOrDefault(member => member.Name == name) is { } known)
         {
             throw new InvalidDataException(
@@ -32,16 +32,14 @@ internal static class JoinPreflight
         }
     }
 
-    private static async Task<V1.Cluster> AskAsync(
-        ClusterService.ClusterServiceClient client, IPEndPoint peer, string name)
+    private static async Task<V1.Cluster> AskAsync(PeerService.PeerServiceClient client, IPEndPoint peer)
     {
         for (var tries = 1; ; tries++)
         {
             using var limit = new CallTimeout(Timeout, TimeProvider.System, CancellationToken.None);
             try
             {
-                return await client.GetClusterAsync(
-                    new GetClusterRequest(), CallerHeaders.OfNode(name), cancellationToken: limit.Token);
+                return await client.ListMembersAsync(new GetClusterRequest(), cancellationToken: limit.Token);
             }
             catch (RpcException e) when (tries == TriesMax || HasOtherSecret(e))
             {

@@ -1,20 +1,53 @@
+using System.Collections.Concurrent;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Sched.Raft;
+using Sched.Server.Membership;
+using Sched.Server.Peers;
 using Sched.Server.Settings;
 
 namespace Sched.Server.Http;
 
 /// <summary>
-/// Admits only cluster nodes to the peer listener. They present the same certificates as on the Raft port.
+/// Admits only members to the peer listener, and other holders of a trusted certificate only to the RPCs that joining
+/// needs. Nodes present the same certificates as on the Raft port.
 /// </summary>
-internal sealed class PeerAuthenticator(NodeSettings settings, IClusterLog raft)
+internal sealed class PeerAuthenticator
 {
+    private const string Service = "/sched.v1.PeerService/";
+
+    // The largest request of a non-member. It is ample for a node's report.
+    private const int NonMemberBytesMax = 256 << 10;
+
+    // Not aborted when its sender is removed, because the request may be that very removal.
+    private const string RemoveMember = "/sched.v1.ClusterService/RemoveMember";
+
     // The RPCs that a removed node may still call, so that it can verify a notification of its removal.
-    private static readonly string[] ForRemoved =
-        ["/sched.v1.PeerService/FindMember", "/sched.v1.PeerService/Identify"];
+    private static readonly string[] ForRemoved = [Service + "FindMember", Service + "Identify"];
+
+    // The RPCs that a non-member may call. Those that change something check the certificate themselves.
+    private static readonly string[] ForNonMembers =
+    [
+        .. ForRemoved, Service + "Announce", Service + "ListMembers", Service + "Join", Service + "Exchange",
+    ];
+
+    // The RPCs that change this node's membership.
+    private static readonly string[] OfLeaders = [Service + "Admit", Service + "NotifyRemoved"];
+
+    private readonly LocalNode _self;
+    private readonly IClusterLog _raft;
+    private readonly PeerAccess _access;
+
+    // By node ID. A source stays cancelled, because a removed ID never returns.
+    private readonly ConcurrentDictionary<string, CancellationTokenSource> _removals = [];
+
+    public PeerAuthenticator(LocalNode self, PeerTable peers, IClusterLog raft)
+    {
+        (_self, _raft, _access) = (self, raft, new PeerAccess(self, peers, raft));
+        peers.Changed += AbortRemoved;
+    }
 
     private sealed record Handshake(IDisposable Place);
 
@@ -48,27 +81,66 @@ internal sealed class PeerAuthenticator(NodeSettings settings, IClusterLog raft)
         });
     }
 
-    /// <summary>Rejects requests from removed nodes and from nodes whose certificate is no longer trusted.</summary>
+    /// <summary>Checks each request, because a connection can outlive a membership or a key.</summary>
     public Task CheckAsync(HttpContext context, RequestDelegate next)
     {
         if (RequestClass.Of(context).Listener != ListenerKind.Peer
-            || context.Features.GetRequiredFeature<PeerConnectionTag>().Certificate is not { } certificate
-            || ErrorOf(certificate, ForRemoved.Contains(context.Request.Path.Value)) is not { } error)
+            || context.Features.GetRequiredFeature<PeerConnectionTag>().Certificate is not { } certificate)
         {
             return next(context);
         }
 
-        GrpcErrors.Write(context, new RpcException(new Status(StatusCode.FailedPrecondition, error)));
+        if (certificate.IsTrusted && _access.FindMember(certificate) is { } member)
+        {
+            return ServeMemberAsync(context, member, next);
+        }
+
+        var isGrpc = RequestClass.Of(context).Kind == RequestKind.Grpc;
+        if (ErrorOf(certificate, isGrpc ? context.Request.Path.Value : null) is not { } error)
+        {
+            context.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize =
+                NonMemberBytesMax;
+            return next(context);
+        }
+
+        context.Response.StatusCode = isGrpc ? StatusCodes.Status200OK : StatusCodes.Status403Forbidden;
+        GrpcErrors.Write(context, error);
         return Task.CompletedTask;
     }
 
-    private string? ErrorOf(PeerCertificate certificate, bool mayBeRemoved) =>
-        certificate switch
+    private async Task ServeMemberAsync(HttpContext context, MemberAddress member, RequestDelegate next)
+    {
+        var removed = _removals.GetOrAdd(member.NodeId, static _ => new CancellationTokenSource()).Token;
+        if (_raft.IsDismissed(member.NodeId))
         {
-            { IsTrusted: false } => $"Node '{settings.Name}' no longer trusts this node's certificate.",
-            _ when !mayBeRemoved && certificate.Names.Any(raft.IsDismissed) =>
-                "This node was removed from its cluster. To use it again, empty its directory, start it, "
-                + "and add it: schedctl cluster add.",
-            _ => null,
-        };
+            // The member was removed since it was looked up.
+            context.Abort();
+            return;
+        }
+
+        context.Features.Set(new PeerMember(member.Name, removed));
+        await using var aborting = context.Request.Path == RemoveMember ? default : removed.Register(context.Abort);
+        await next(context);
+    }
+
+    private void AbortRemoved()
+    {
+        foreach (var removal in _removals.Where(each => _raft.IsDismissed(each.Key)))
+        {
+            removal.Value.Cancel();
+        }
+    }
+
+    private RpcException? ErrorOf(PeerCertificate certificate, string? method) => certificate switch
+    {
+        { IsTrusted: false } => Unfit($"Node '{_self.Settings.Name}' no longer trusts this node's certificate."),
+        { IsOfSecret: true } when !ForRemoved.Contains(method) && certificate.Names.Any(_raft.IsDismissed) => Unfit(
+            "This node was removed from its cluster. To use it again, empty its directory, start it, "
+            + "and add it: schedctl cluster add."),
+        _ when ForNonMembers.Contains(method) => null,
+        _ when OfLeaders.Contains(method) && _access.MayUpdateMembers(certificate) => null,
+        _ => _access.NotMember(certificate),
+    };
+
+    private static RpcException Unfit(string message) => new(new Status(StatusCode.FailedPrecondition, message));
 }

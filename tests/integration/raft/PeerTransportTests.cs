@@ -230,6 +230,14 @@ public sealed class PeerTransportTests
         using var old = CertificateOf(authority, Path.GetFileName(member.Directory), 2020, 2021);
         var keys = TlsOf(old, authority);
         Assert.Empty(await AskAsync(target, keys, Greeting(member)));
+
+        // A valid certificate that names no member is rejected, even if the greeting has a member's node ID.
+        using var laptop = CertificateOf(authority, "laptop", 2020, 2090);
+        foreach (var (nodeId, name) in new[] { ("1", "laptop"), (member.NodeId, "laptop"), ("laptop", "n9") })
+        {
+            var answer = await AskAsync(target, TlsOf(laptop, authority), new PeerHello(Guid.Empty, nodeId, name));
+            Assert.StartsWith("rejected", Text(answer), StringComparison.Ordinal);
+        }
     }
 
     private static byte[] NewSecret() => RandomNumberGenerator.GetBytes(SecretAuthority.SecretBytes);

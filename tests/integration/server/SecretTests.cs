@@ -170,7 +170,7 @@ public sealed class SecretTests
         }
     }
 
-    private static void WriteCertificate(
+    internal static void WriteCertificate(
         X509Certificate2 authority, string name, string certificateFile, string keyFile, int days = 1)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

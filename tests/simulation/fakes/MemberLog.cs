@@ -38,4 +38,6 @@ internal sealed class MemberLog : IClusterLog
     public Task StandAgainAsync(CancellationToken token) => throw new NotSupportedException();
     public IDisposable PauseProposals() => throw new NotSupportedException();
     public bool IsDismissed(string nodeId) => false;
+
+    public bool IsDismissedName(string name) => false;
 }

@@ -61,6 +61,8 @@ internal sealed partial class SchedNode
 
     public bool IsDismissed(string nodeId) => false;
 
+    public bool IsDismissedName(string name) => false;
+
     private static int NumberOf(ClusterMember member) =>
         1 + Array.FindIndex(Addresses, each => each.Name == member.Name);
 

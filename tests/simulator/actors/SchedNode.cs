@@ -338,10 +338,10 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         StreamingWorkerService.Bind(server, new WorkerEndpoint(_replica, _status, _route, outputs, self.Loggers));
         QueueService.BindService(server, new QueueEndpoint(_replica, new RecentStats(_replica)));
         AlertService.BindService(server, new AlertEndpoint(_replica, alerts, _peers, _route));
-        ClusterService.BindService(
-            server, new ClusterEndpoint(_replica, _status, _peers, _route, _reports, changes, leadershipTransfer));
+        var cluster = new ClusterEndpoint(_replica, _status, _peers, _route, _reports, changes, leadershipTransfer);
+        ClusterService.BindService(server, cluster);
         PeerService.BindService(
-            server, new PeerEndpoint(_replica, alerts, _reports, member, forwarded, output: null, raft: null));
+            server, new PeerEndpoint(_replica, alerts, _reports, member, forwarded, cluster, output: null, raft: null));
         _world.Network.Listen(ApiOf(Number), new Listener(Process, server, IsPeer: false));
         _world.Network.Listen(AddressOf(Number).Peer.ToString(), new Listener(Process, server, IsPeer: true));
     }
