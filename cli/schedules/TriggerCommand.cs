@@ -1,8 +1,5 @@
 using System.CommandLine;
-using System.Text;
-using System.Text.Unicode;
 using Sched.Cli.Jobs;
-using Sched.Cli.Workers;
 using Sched.Sdk;
 
 namespace Sched.Cli.Schedules;
@@ -28,9 +25,7 @@ internal static class TriggerCommand
         command.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var (schedule, id) = (parsed.GetValue(name)!, parsed.GetValue(operation));
-            var bytes = payload.Read(parsed, environment) is { } given
-                ? await PayloadOfAsync(context, schedule, given, stop)
-                : null;
+            var bytes = payload.Read(parsed, environment);
             var job = await context.CallAsync(client => bytes is null
                 ? client.Schedules.TriggerAsync(schedule, id, stop)
                 : client.Schedules.TriggerWithPayloadAsync(schedule, bytes, id, stop));
@@ -53,24 +48,6 @@ internal static class TriggerCommand
             return ExitCodes.Ok;
         });
         return command;
-    }
-
-    // For an HTTP job, --payload is the request body, as in 'schedule put'.
-    private static async Task<byte[]> PayloadOfAsync(
-        CommandContext context, string schedule, byte[] given, CancellationToken stop)
-    {
-        var job = (await context.CallAsync(client => client.Schedules.GetAsync(schedule, stop))).Request.Job;
-        try
-        {
-            return !HttpJob.Is(job) ? given
-                : !Utf8.IsValid(given) ? throw new FormatException("The body must be UTF-8 text.")
-                : (HttpJob.Parse(job.Payload) with { Body = Encoding.UTF8.GetString(given) }).ToPayload();
-        }
-        catch (FormatException error)
-        {
-            throw new UsageException(
-                $"--payload: cannot replace the request body of '{schedule}'. {error.Message}", error);
-        }
     }
 
     // Streams the run's output to standard output. Status messages go to standard error.

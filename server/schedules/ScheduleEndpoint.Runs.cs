@@ -69,17 +69,30 @@ internal sealed partial class ScheduleEndpoint
     }
 
     // Whoever chooses the payload submits a job, and needs the roles for that.
-    private static Engine.JobSpec WithPayload(Engine.JobSpec job, byte[] payload, Caller caller, string space)
+    private static Engine.JobSpec WithPayload(Engine.JobSpec job, byte[] input, Caller caller, string space)
     {
+        ThrowIf(caller.Principal.May(Role.Submit, space)
+            ? caller.RunError(ShellJobDetector.Has(job), space)
+            : AuthErrors.PermissionDenied(caller.Principal, Role.Submit, space));
         var body = JobBody.Read(job.Body);
+        var payload = PayloadWith(input, body);
         var bytes = JobRequests.PayloadsOf(JobMapper.SpecOf(job, "")) - body.Payload.Length + payload.Length;
-        ThrowIf(!caller.Principal.May(Role.Submit, space)
-            ? AuthErrors.PermissionDenied(caller.Principal, Role.Submit, space)
-            : caller.RunError(ShellJobDetector.Has(job), space)
-                ?? (bytes > Limits.PayloadBytesMax ? PayloadTooLarge("payload", bytes) : null));
+        ThrowIf(bytes > Limits.PayloadBytesMax ? PayloadTooLarge("payload", bytes) : null);
         var output = new ArrayBufferWriter<byte>();
         (body with { Payload = payload }).Write(output);
         return job with { Body = output.WrittenMemory };
+    }
+
+    private static byte[] PayloadWith(byte[] input, JobBody body)
+    {
+        try
+        {
+            return JobInput.Replace(body.ContentType, body.Payload.Span, input);
+        }
+        catch (FormatException error)
+        {
+            throw InvalidField("payload", error.Message).ToException();
+        }
     }
 
     private async Task<BackfillScheduleResponse> BackfillAsync(

@@ -406,8 +406,9 @@ public sealed class ScheduleClient
         SendTriggerAsync(name, payload: null, operationId, cancellationToken);
 
     /// <summary>
-    /// Like <see cref="TriggerAsync"/>, but replaces the payload for this run. The content type stays the same. It
-    /// also requires the role for submitting such a job.
+    /// Like <see cref="TriggerAsync"/>, but replaces the payload for this run: of an HTTP job only the request body,
+    /// and of a command job only the standard input. The content type stays the same. It also requires the role for
+    /// submitting such a job.
     /// </summary>
     /// <param name="name">The schedule's name.</param>
     /// <param name="payload">The run's payload, which may be empty. Up to 64 KiB together with follow-ups.</param>

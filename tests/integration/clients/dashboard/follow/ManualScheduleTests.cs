@@ -59,6 +59,38 @@ public sealed partial class ManualScheduleTests
         Assert.Equal("newer", await RunAsync(node));
     }
 
+    [Theory]
+    [InlineData(JobContentTypes.HttpCall, """{"url":"https://a.test/","method":"PUT","body":"old"}""")]
+    [InlineData(JobContentTypes.Command, """{"command":["cat"],"input":"old"}""")]
+    public async Task A_trigger_replaces_only_the_input_of_an_HTTP_call_or_command(string contentType, string stored)
+    {
+        await using var node = await VirtualTimeDashboard.StartAsync();
+        await PutAsync(node, Encoding.UTF8.GetBytes(stored), contentType);
+
+        await node.Client.Schedules.TriggerWithPayloadAsync("s", """{"url":"b"}"""u8.ToArray(), null, Stop);
+        Assert.Equal(stored.Replace("old", """{\"url\":\"b\"}""", StringComparison.Ordinal), await RunAsync(node));
+
+        await node.PressAsync(Page, await FillAsync(node, "er"));
+        Assert.Equal(stored.Replace("old", "older", StringComparison.Ordinal), await RunAsync(node));
+    }
+
+    [Theory]
+    [InlineData(JobContentTypes.KubernetesJob, "{}", 'a')]
+    [InlineData(JobContentTypes.HttpCall, "{}", 0xFF)]
+    [InlineData(JobContentTypes.HttpCall, "[]", 'a')]
+    [InlineData(JobContentTypes.Command, """{"a":1,"a":2}""", 'a')]
+    public async Task A_payload_that_cannot_become_the_input_is_rejected(string contentType, string stored, int input)
+    {
+        await using var node = await VirtualTimeDashboard.StartAsync();
+        await PutAsync(node, Encoding.UTF8.GetBytes(stored), contentType);
+
+        var error = await Assert.ThrowsAsync<SchedException>(
+            () => node.Client.Schedules.TriggerWithPayloadAsync("s", new[] { (byte)input }, null, Stop));
+
+        Assert.Equal(ErrorReasons.InvalidField, error.Reason);
+        await node.ReadAsync(DialogPath);
+    }
+
     [Fact]
     public async Task A_manual_schedule_is_never_late_and_offers_no_backfill_and_no_binary_payload()
     {
@@ -92,9 +124,15 @@ public sealed partial class ManualScheduleTests
 
     private static string DialogPath => Sched.Dashboard.Links.Ask(Page, "trigger");
 
-    private static Task<ScheduleResult> PutAsync(VirtualTimeDashboard node, byte[] payload) =>
+    private static Task<ScheduleResult> PutAsync(
+        VirtualTimeDashboard node, byte[] payload, string contentType = "application/json") =>
         node.Client.Schedules.PutAsync(
-            new ScheduleRequest { Name = "s", Times = Manual, Job = new JobRequest { Type = "t", Payload = payload } },
+            new()
+            {
+                Name = "s",
+                Times = Manual,
+                Job = new() { Type = "t", Payload = payload, ContentType = contentType },
+            },
             Stop);
 
     // Returns what a browser sends after the user has typed at the end of the dialog's text area.
