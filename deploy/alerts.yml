@@ -125,7 +125,7 @@ groups:
           severity: >-
             {{ if eq $labels.kind
             "APPLY_FAILED" "CLOCK_JUMP" "CLUSTER_PAUSED" "CLUSTER_TIME_AHEAD" "DISK_FULL" "LOG_FULL" "MEMORY_FULL"
-            "NAMESPACE_FULL" "QUEUE_FAILING" "QUEUE_STUCK" "QUEUE_WITHOUT_WORKERS" "RECORD_CORRUPT"
+            "NAMESPACE_FULL" "QUEUE_FAILING" "QUEUE_STUCK" "QUEUE_WITHOUT_WORKERS" "RECORD_CORRUPT" "RUNS_SKIPPED"
             }}critical{{ else }}warning{{ end }}
         annotations:
           summary: >-

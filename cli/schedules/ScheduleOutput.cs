@@ -72,12 +72,15 @@ internal static class ScheduleOutput
         : schedule.HasLastRunFailed ? ErrorOf(schedule)
         : !IsSkipped(schedule) ? ""
         : schedule.RecentRuns[0].Outcome == OccurrenceOutcome.SkippedMisfire ? "last run was missed during an outage"
+        : schedule.RecentRuns[0].Outcome == OccurrenceOutcome.SkippedQuota
+            ? $"skipped since {TimeText.Minute(schedule.RecentRuns[0].First)}: the namespace was above twice its quota"
         : schedule.Running.Count == 0 ? "the last run was skipped because an earlier one was active"
         : $"skipped since {TimeText.Minute(schedule.RecentRuns[0].First)}: an earlier run is active";
 
     /// <summary>Whether the last occurrence was skipped for a reason other than a pause.</summary>
     private static bool IsSkipped(ScheduleInfo schedule) => schedule.RecentRuns is [var newest, ..] && newest.Outcome
-        is OccurrenceOutcome.SkippedOverlap or OccurrenceOutcome.SkippedMisfire or OccurrenceOutcome.DroppedBuffer;
+        is OccurrenceOutcome.SkippedOverlap or OccurrenceOutcome.SkippedMisfire or OccurrenceOutcome.DroppedBuffer
+        or OccurrenceOutcome.SkippedQuota;
 
     public static void Describe(Printer printer, ScheduleInfo schedule)
     {

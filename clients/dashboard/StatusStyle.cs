@@ -18,12 +18,14 @@ internal sealed record StatusStyle(string Word, string Class, int Height)
     private static readonly StatusStyle Paused = new("skipped while paused", "f-skip", 2);
     private static readonly StatusStyle Merged = new("merged into another run", "f-skip", 2);
     private static readonly StatusStyle Missed = new("missed", "f-late", 16);
+    private static readonly StatusStyle OverQuota = new("skipped over quota", "f-late", 16);
 
     public static StatusStyle Of(OccurrenceRecord end) => end.Outcome switch
     {
         OccurrenceOutcome.SkippedPaused => Paused,
         OccurrenceOutcome.Merged => Merged,
         OccurrenceOutcome.SkippedMisfire => Missed,
+        OccurrenceOutcome.SkippedQuota => OverQuota,
         OccurrenceOutcome.SkippedOverlap or OccurrenceOutcome.DroppedBuffer => Skipped,
         _ => end.State switch
         {

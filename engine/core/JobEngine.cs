@@ -69,7 +69,7 @@ public sealed partial class JobEngine : IDisposable
         var history = _history = new RunHistory(entry, reads, pool, runs, queues, batches, _bulk);
         var zones = _zones = new ZoneTable(entry);
         _builds = new AppBuildTable(entry, queues);
-        var changes = _changes = new ChangeLog(entry, reads, runs, history);
+        var changes = _changes = new ChangeLog(entry, reads, runs, queues, history);
         var schedules = _schedules = new ScheduleTable(entry, reads, pool, runs, queues, history, changes);
         var scheduleRuns = _scheduleRuns = new ScheduleRuns(entry, runs, batches, schedules);
         _audit = new AuditLog(entry, runs, new AuditSettings(entry, queues, zones, _bulk));
@@ -104,7 +104,7 @@ public sealed partial class JobEngine : IDisposable
 
         Clock = new ClockQueries(_entry, _runs);
         Due = new DueQueries(_runs, _queues, _schedules, _timeAdvanceHandler);
-        Namespaces = new NamespaceQueries(_queues);
+        Namespaces = new NamespaceQueries(_entry, _queues);
         Queues = new QueueQueries(_queues, _ready);
         Runs = new RunQueries(store, _runs, _lookup);
         History = new HistoryQueries(_entry, _history, _batches);

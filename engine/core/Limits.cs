@@ -198,8 +198,9 @@ public static class Limits
     /// <summary>The maximum size of a calendar in bytes, which is enough for more than 2,000 dates.</summary>
     public const int CalendarBytesMax = 32 * 1024;
 
-    /// <summary>The maximum number of schedule sets for which application builds are tracked.</summary>
-    public const int SetsMax = 10_000;
+    /// <summary>The maximum number of schedule sets in a namespace. They count toward its schedule quota.</summary>
+    /// <remarks>A set takes up to 30 KB of memory, far more than a schedule.</remarks>
+    public const int SetsPerNamespace = 1_000;
 
     public const int BuildsPerSet = 32;
 

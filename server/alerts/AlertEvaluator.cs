@@ -32,6 +32,9 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     // The maximum number of alerts listed per kind and namespace. The rest are reported as a single count.
     private const int ListedMax = 100;
 
+    // How long the alert fires after a quota has skipped a run. The namespace itself may recover within seconds.
+    private const long SkippedRunsMs = TimeSpan.MillisecondsPerHour;
+
     // A calendar raises an alert when its last date is fewer days away than this.
     public const int CalendarDaysMin = 30;
 
@@ -90,6 +93,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         Check("API tokens", NodeAlerts.TokenExpiring, () => _found.AddRange(_tokens.Find()));
         Check("workers", WorkerQuarantined, LookAtWorkers);
         Check("namespaces", NamespaceFull, LookAtNamespaces);
+        Check("skipped runs", RunsSkipped, LookAtSkippedRuns);
         Check("calendars", CalendarExpiring, LookAtCalendars);
 
         // If a check threw an exception, keep its firing alerts from resolving, because their conditions were not
@@ -125,6 +129,13 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             _found.Add(new DetectedAlert(new AlertKey(space, NamespaceFull, ""), 0));
         }
     }
+
+    // The alert's object is the quota's name, as in the option --max-NAME.
+    private void LookAtSkippedRuns() => _found.AddRange(node.Host.Read(static engine => engine.Namespaces
+        .WithSkippedRuns(SkippedRunsMs)
+        .Select(static space => new DetectedAlert(
+            new AlertKey(space.Name, RunsSkipped, space.Quota == ResultCode.JobQuota ? "jobs" : "bytes"), 0))
+        .ToArray()));
 
     private void LookAtCalendars() => _found.AddRange(node.Host.Read(static engine =>
     {

@@ -122,8 +122,13 @@ internal sealed class AlertFormatter(RelativeTimes times)
                 ShellCommand.For(what, space, "queue resume")),
             NamespaceFull => (
                 $"Namespace '{space}' has reached its quota of jobs or payload bytes. New jobs are rejected.",
-                "Existing jobs and schedules run normally.",
+                "Existing jobs run normally, and so do schedules up to twice the quota.",
                 ShellCommand.Of(space, "queue list")),
+            RunsSkipped => (
+                $"Schedule runs were skipped because namespace '{space}' was above twice its quota of {what}. Start "
+                + $"workers, cancel jobs, or run: schedctl namespace put {space} --max-{what} NUMBER.",
+                "Existing jobs and their follow-ups run normally. Schedules continue when usage falls.",
+                ShellCommand.Of(space, "schedule list")),
             WorkerQuarantined => (
                 $"Worker '{what}' is failing jobs while other workers succeed.",
                 "It is quarantined and receives one job at a time. Other workers handle the rest.",

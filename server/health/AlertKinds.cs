@@ -135,6 +135,16 @@ internal static class AlertKinds
     public const string NamespaceFull = "NAMESPACE_FULL";
 
     /// <summary>
+    /// A schedule's run was skipped within the last hour, because its namespace was above twice its quota of jobs or
+    /// bytes.
+    /// </summary>
+    /// <remarks>
+    /// Start workers, cancel jobs, or <see href="docs/operate/namespaces.md">raise the quota</see>, which also resolves
+    /// the alert. Skipped runs have the outcome <c>SKIPPED_QUOTA</c>; <c>schedctl schedule backfill</c> repeats them.
+    /// </remarks>
+    public const string RunsSkipped = "RUNS_SKIPPED";
+
+    /// <summary>
     /// A worker's last five jobs have failed, while other workers on the same queue succeed. The worker receives one
     /// job at a time until a job succeeds.
     /// </summary>
@@ -162,6 +172,7 @@ internal static class AlertKinds
         new(BatchFailed, AlertSeverity.Warning, AlertSubject.Batch) { HasFailedJobs = true },
         new(FollowUpRejected, AlertSeverity.Warning, AlertSubject.Job),
         new(NamespaceFull, AlertSeverity.Critical, AlertSubject.Namespace),
+        new(RunsSkipped, AlertSeverity.Critical, AlertSubject.Namespace),
         new(WorkerQuarantined, AlertSeverity.Info, AlertSubject.Worker),
     ];
 

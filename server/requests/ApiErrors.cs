@@ -413,6 +413,7 @@ internal static class ApiErrors
         ResultCode.ScheduleBusy => ScheduleBusy(what),
         ResultCode.CalendarNotFound => CalendarNotFound(what),
         ResultCode.TooManyCalendars => TooManyCalendars(what),
+        ResultCode.TooManySets => TooManySets(what),
         ResultCode.OrderingInUse => OrderingInUse(what),
         ResultCode.ScheduleNotFound => new(StatusCode.NotFound, ErrorReason.ScheduleNotFound,
             $"There is no schedule '{what}' in this namespace.", ("schedule", what)),
@@ -462,6 +463,11 @@ internal static class ApiErrors
 
     private static ApiError CalendarNotFound(string schedule) => new(StatusCode.NotFound, ErrorReason.CalendarNotFound,
         $"The calendar of schedule '{schedule}' does not exist. Create it first: schedctl calendar put");
+
+    private static ApiError TooManySets(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
+        $"Cannot add schedule set '{name}': the limit is {Limits.SetsPerNamespace:N0} per namespace. Use the same set "
+            + "name for all builds of an application, or another namespace.",
+        ("limit", "schedule_sets"));
 
     private static ApiError TooManyCalendars(string name) => new(StatusCode.ResourceExhausted, ErrorReason.LimitReached,
         $"Cannot add calendar '{name}': the limit is {Limits.CalendarsPerNamespace} per namespace and "

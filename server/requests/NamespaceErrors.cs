@@ -24,10 +24,10 @@ internal sealed class NamespaceErrors(string space, Func<NamespaceLimits> readLi
         ResultCode.QueueNotFound => ApiErrors.Of(code, queue),
         ResultCode.QueueQuota => Quota(
             "queues", "queues (a deleted queue counts until its jobs are purged, at least an hour)", MayHave.Queues),
-        ResultCode.ScheduleQuota => Quota("schedules", "schedules", MayHave.Schedules),
+        ResultCode.ScheduleQuota => Quota("schedules", "schedules and schedule sets", MayHave.Schedules),
         ResultCode.JobQuota => Quota("jobs", "jobs (unfinished, or batch follow-ups)", MayHave.Jobs),
         ResultCode.PayloadQuota => Quota(
-            "bytes", "bytes of unfinished jobs, batch follow-ups and key versions", MayHave.PayloadBytes),
+            "bytes", "bytes of unfinished jobs, batch follow-ups, schedules and key versions", MayHave.PayloadBytes),
         ResultCode.SubmitQuota => Quota("submits", "submitted jobs per second", MayHave.SubmitsPerSecond),
         ResultCode.VersionQuota => Quota(
             "jobs",

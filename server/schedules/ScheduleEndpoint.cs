@@ -131,7 +131,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                     IsGoodbye = request.Stopping,
                     Remember = [.. request.State],
                 });
-            ThrowIf(ApiErrors.Of(applied.Result.Code, request.Set));
+            ThrowIf(node.ErrorsOf(space).Of(applied.Result.Code, request.Set, queue: ""));
             return new ClaimScheduleSetResponse
             {
                 IsOwner = applied.Result.Number == 1,
@@ -160,14 +160,15 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         if (request.ValidateOnly || rejection is not null)
         {
             await node.Runtime.BarrierAsync(context.CancellationToken);
-            var created = 0;
+            var (created, addedBytes) = (0, 0L);
             foreach (var (i, spec) in specs.OrderBy(static each => each.Key))
             {
                 // An unchanged existing schedule is accepted even while the cluster rejects new work, unless its
                 // version must be recorded.
+                var queue = requests.Queues[spec.Job.Queue];
                 var foreseen = await _guard.ValidateAsync(caller, space, NameOf(i), runs: false) is { } denied
                     ? new ScheduleResult { Error = denied.ToItem() }
-                    : Foresee(space, NameOf(i), requests.Queues[spec.Job.Queue], spec, created);
+                    : Foresee(space, NameOf(i), queue, spec, created, ref addedBytes);
                 created += foreseen.Changed is { Created: true } ? 1 : 0;
                 var needsWrite = foreseen.Changed is { Superseded: false } put && (!put.Unchanged || spec.Version > 0);
                 results[i] = rejection is null || !needsWrite
@@ -317,16 +318,18 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         }, null);
     }
 
-    private ScheduleResult Foresee(string space, string name, string queue, Engine.ScheduleSpec spec, int created)
+    private ScheduleResult Foresee(
+        string space, string name, string queue, Engine.ScheduleSpec spec, int created, ref long addedBytes)
     {
-        var known = _lookup.Look(space, name);
-        var code = node.Host.Read(engine => engine.Schedules.Admit(space, in spec, created));
+        var (known, before) = (_lookup.Look(space, name), addedBytes);
+        var (code, growth) = node.Host.Read(engine => engine.Schedules.Admit(space, in spec, created, before));
         code = code == ResultCode.Done && !_lookup.AdmitsQueue(space, queue) ? ResultCode.QueueNotFound : code;
         if (node.ErrorsOf(space).Of(code, name, queue) is { } error)
         {
             return new ScheduleResult { Error = error.ToItem() };
         }
 
+        addedBytes += code == ResultCode.Done ? growth : 0;
         return new ScheduleResult
         {
             Changed = new ChangedSchedule

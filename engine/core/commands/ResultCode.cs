@@ -174,4 +174,7 @@ public enum ResultCode : byte
 
     /// <summary>See <see cref="Restrictions.Token"/>.</summary>
     TokenRevoked = 61,
+
+    /// <summary>The namespace has reached <see cref="Limits.SetsPerNamespace"/>.</summary>
+    TooManySets = 62,
 }

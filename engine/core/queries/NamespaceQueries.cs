@@ -5,9 +5,10 @@ namespace Sched.Engine;
 /// <summary>Queries namespaces and their limits.</summary>
 public sealed class NamespaceQueries
 {
+    private readonly ApplyContext _entry;
     private readonly QueueTable _queues;
 
-    internal NamespaceQueries(QueueTable queues) => _queues = queues;
+    internal NamespaceQueries(ApplyContext entry, QueueTable queues) => (_entry, _queues) = (entry, queues);
 
     /// <summary>The names of all namespaces, in order.</summary>
     public IReadOnlyList<string> Names => [.. _queues.Namespaces.Select(static space => space.Name)];
@@ -18,6 +19,15 @@ public sealed class NamespaceQueries
         .. _queues.Namespaces
             .Where(static space => space.CapacityForJob(BitOperations.Log2(Limits.PayloadBytesMax)) != ResultCode.Done)
             .Select(static space => space.Name),
+    ];
+
+    /// <summary>Lists the namespaces in which a quota has skipped a schedule's run, each with that quota.</summary>
+    /// <param name="withinMs">How long ago the last skip may have been.</param>
+    public IReadOnlyList<(string Name, ResultCode Quota)> WithSkippedRuns(long withinMs) =>
+    [
+        .. _queues.Namespaces
+            .Where(space => space.LastSkip.Quota != ResultCode.Done && _entry.SteadyMs - space.LastSkip.AtMs < withinMs)
+            .Select(static space => (space.Name, space.LastSkip.Quota)),
     ];
 
     public bool TryGet(string name, out uint number)
@@ -65,7 +75,7 @@ public sealed class NamespaceQueries
             Schedules = space.Schedules,
             LiveJobs = space.LiveJobs,
             FollowUps = space.FollowUps,
-            PayloadBytes = space.PayloadBytes + (space.Versions * Limits.VersionBytes),
+            PayloadBytes = space.UsedBytes,
             Sessions = space.Sessions,
             Scheduled = scheduled,
             Ready = ready,

@@ -22,11 +22,11 @@ public sealed class ScheduleQueries
 
     public ScheduleView? Find(long seq) => seq > 0 && _schedules.TryGetSlot(seq, out var slot) ? Show(slot) : null;
 
-    /// <summary>See <see cref="ScheduleHandler.Admit"/>. The namespace must exist.</summary>
-    public ResultCode Admit(string space, in ScheduleSpec spec, int created) =>
+    /// <summary>See <see cref="ScheduleHandler.Admit"/>. Also returns the bytes that the put would add.</summary>
+    public (ResultCode Code, int AddedBytes) Admit(string space, in ScheduleSpec spec, int created, long addedBytes) =>
         _queues.TryFindNamespace(space, out var known)
-            ? _handler.Admit(known, in spec, created).Code
-            : ResultCode.NamespaceNotFound;
+            ? (_handler.Admit(known, in spec, created, addedBytes).Code, _handler.GrowthOf(known, in spec))
+            : (ResultCode.NamespaceNotFound, 0);
 
     /// <summary>Lists schedules in slot order.</summary>
     /// <param name="space">A namespace; null for all.</param>

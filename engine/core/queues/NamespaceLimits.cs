@@ -4,11 +4,11 @@ namespace Sched.Engine;
 /// A namespace's quotas. The maximum value means unlimited. In <see cref="PutNamespace"/>, 0 leaves a limit unchanged.
 /// </summary>
 /// <param name="Queues">Maximum number of queues.</param>
-/// <param name="Schedules">Maximum number of schedules, including backfills.</param>
+/// <param name="Schedules">Maximum number of schedules, including backfills and schedule sets.</param>
 /// <param name="Jobs">Maximum number of live jobs.</param>
 /// <param name="PayloadBytes">
-/// Maximum total payload bytes of live jobs. Each payload is rounded up to a power of two, because tickets store only a
-/// size class.
+/// Maximum total bytes of live jobs, batch follow-ups, schedule definitions and versions. Each job is rounded up to a
+/// power of two, because tickets store only a size class.
 /// </param>
 /// <param name="SubmitsPerSecond">Maximum jobs submitted per second.</param>
 public readonly record struct NamespaceLimits(

@@ -3,6 +3,9 @@ namespace Sched.Engine;
 /// <summary>One namespace: its queues by name, its settings and its quota usage.</summary>
 internal sealed class NamespaceState(uint number, string name)
 {
+    // The margin keeps schedules running in a namespace that submissions have filled.
+    private const int QuotaFactorForRuns = 2;
+
     private NamespaceLimits _limits = NamespaceLimits.Default;
     private Rate _submitRate;
     private RateLimiter _submits;
@@ -35,6 +38,18 @@ internal sealed class NamespaceState(uint number, string name)
 
     public long Schedules { get; set; }
 
+    /// <summary>The total <see cref="ScheduleSpec.Bytes"/> of the schedules' current definitions.</summary>
+    public long ScheduleBytes { get; set; }
+
+    /// <summary>The number of schedule sets. They count toward the schedule quota.</summary>
+    public int ScheduleSets { get; set; }
+
+    /// <summary>
+    /// The quota for which a schedule's run was last skipped, and when, on <see cref="ApplyContext.SteadyMs"/>. The
+    /// quota is <see cref="ResultCode.Done"/> if no run was skipped since the job or byte quota was last raised.
+    /// </summary>
+    public (ResultCode Quota, long AtMs) LastSkip { get; set; } = (ResultCode.Done, 0);
+
     /// <summary>The number of follow-up jobs that are still pending for finished jobs.</summary>
     public long FollowUps { get; set; }
 
@@ -48,29 +63,40 @@ internal sealed class NamespaceState(uint number, string name)
     /// </summary>
     public long PayloadBytes { get; private set; }
 
+    /// <summary>The bytes that count toward the byte quota.</summary>
+    public long UsedBytes => PayloadBytes + _reservedBytes + ScheduleBytes + (Versions * Limits.VersionBytes);
+
+    /// <summary>The quota that the namespace exceeds so far that its schedules start no runs; Done for none.</summary>
+    public ResultCode CapacityForRun =>
+        LiveJobs + _reservedJobs > QuotaFactorForRuns * _limits.Jobs ? ResultCode.JobQuota
+        : UsedBytes > QuotaFactorForRuns * _limits.PayloadBytes ? ResultCode.PayloadQuota
+        : ResultCode.Done;
+
     public NamespaceLimits MayHave => _limits;
 
     public bool HasCapacityForQueue => Queues.Count + KeptQueues < _limits.Queues;
 
-    public bool HasCapacityForSchedules(int count) => Schedules + count <= _limits.Schedules;
+    public bool HasCapacityForSchedules(int count) => Schedules + ScheduleSets + count <= _limits.Schedules;
 
     public void SetLimits(in NamespaceLimits limits, long nowMs)
     {
+        if (limits.Jobs > _limits.Jobs || limits.PayloadBytes > _limits.PayloadBytes)
+        {
+            LastSkip = (ResultCode.Done, 0);
+        }
+
         _limits = limits.Over(in _limits);
         _submitRate = _limits.SubmitRate;
         _submits.Change(in _submitRate, nowMs);
     }
 
     /// <summary>
-    /// Checks whether the quota allows another job. Runs started by schedules are not subject to this check.
+    /// Checks whether the quota allows another job. For occurrences, see <see cref="CapacityForRun"/>.
     /// </summary>
     public ResultCode CapacityForJob(int sizeClass) => CapacityFor(1, 1L << sizeClass);
 
-    /// <summary>Checks the byte quota, which covers live jobs, batch follow-ups and versions.</summary>
     public ResultCode CapacityForBytes(long bytes) =>
-        PayloadBytes + _reservedBytes + (Versions * Limits.VersionBytes) + bytes > _limits.PayloadBytes
-            ? ResultCode.PayloadQuota
-            : ResultCode.Done;
+        UsedBytes + bytes > _limits.PayloadBytes ? ResultCode.PayloadQuota : ResultCode.Done;
 
     /// <summary>Checks a submission against the rate, job count and payload size quotas.</summary>
     public ResultCode CapacityForSubmit(int jobs, long payloadBytes, long nowMs) =>
@@ -117,6 +143,9 @@ internal sealed class NamespaceState(uint number, string name)
         _submits = fields.Pass(_submits);
         Sessions = fields.Pass(Sessions);
         Schedules = fields.Pass(Schedules);
+        ScheduleBytes = fields.Pass(ScheduleBytes);
+        ScheduleSets = fields.Pass(ScheduleSets);
+        LastSkip = ((ResultCode)fields.Pass((int)LastSkip.Quota), fields.Pass(LastSkip.AtMs));
         FollowUps = fields.Pass(FollowUps);
         LiveJobs = fields.Pass(LiveJobs);
         PayloadBytes = fields.Pass(PayloadBytes);

@@ -9,16 +9,17 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
 {
     private const long Gone = -1;
 
-    private readonly SortedDictionary<string, Set> _sets = new(StringComparer.Ordinal);
+    // By namespace and name.
+    private readonly SortedDictionary<string, SortedDictionary<string, Set>> _sets = new(StringComparer.Ordinal);
 
     /// <summary>Whether an application has claimed the schedule set, with or without becoming its owner.</summary>
-    public bool Contains(string space, string set) => _sets.ContainsKey($"{space}/{set}");
+    public bool Contains(string space, string set) => Find(space, set) is not null;
 
     /// <summary>The owner of a schedule set; 0 if it has none.</summary>
-    public long OwnerOf(string space, string set) => _sets.GetValueOrDefault($"{space}/{set}").Owner;
+    public long OwnerOf(string space, string set) => Find(space, set)?.Owner ?? 0;
 
     /// <summary>The opaque state that an application stored with its schedule set.</summary>
-    public long[] RememberedOf(string space, string set) => _sets.GetValueOrDefault($"{space}/{set}").Remembered ?? [];
+    public long[] RememberedOf(string space, string set) => Find(space, set)?.Remembered ?? [];
 
     /// <summary>
     /// Records that a process is running an application build or is shutting down. The result value is 1 if that build
@@ -26,7 +27,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
     /// </summary>
     public Result Claim(ClaimScheduleSet claim)
     {
-        if (!queues.TryFindNamespace(claim.Namespace, out _))
+        if (!queues.TryFindNamespace(claim.Namespace, out var space))
         {
             return Result.Of(ResultCode.NamespaceNotFound);
         }
@@ -36,8 +37,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             return Result.Of(ResultCode.OutOfBounds);
         }
 
-        var name = $"{claim.Namespace}/{claim.Set}";
-        var set = _sets.GetValueOrDefault(name, new Set(claim.Owner, [], []));
+        var set = Find(claim.Namespace, claim.Set) ?? new Set(claim.Owner, [], []);
         if (claim.Owner != 0 && set.Owner != 0 && claim.Owner != set.Owner)
         {
             return Result.Of(ResultCode.NotYourSet);
@@ -48,13 +48,9 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             return Result.Of(ResultCode.Done);
         }
 
-        if (set.Builds.Length == 0 && _sets.Count == Limits.SetsMax)
+        if (set.Builds.Length == 0 && MakeRoom(space, claim.Owner) is not ResultCode.Done and var full)
         {
-            // The table is full, so evict the least recently seen set. Prefer the caller's own sets; otherwise a caller
-            // could evict another owner's set and then claim it.
-            var own = _sets.Where(known => known.Value.Owner == claim.Owner).ToArray();
-            _sets.Remove((own.Length > 0 ? own : _sets.AsEnumerable())
-                .MinBy(static known => known.Value.Builds.Max(static build => build.SeenMs)).Key);
+            return Result.Of(full);
         }
 
         var builds = claim.IsGoodbye
@@ -67,27 +63,26 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             builds[i] = builds[i] with { SeenMs = Gone };
         }
 
-        _sets[name] = new Set(
+        Store(claim.Namespace, claim.Set, new Set(
             set.Owner == 0 ? claim.Owner : set.Owner,
             builds,
-            claim.Remember.Length > 0 ? claim.Remember : set.Remembered);
+            claim.Remember.Length > 0 ? claim.Remember : set.Remembered));
         return Result.Of(ResultCode.Done, newest >= 0 && builds[newest].Id == claim.Build ? 1 : 0);
     }
 
     /// <summary>Removes a namespace's sets, so that a recreated namespace does not inherit them.</summary>
-    public void ForgetAll(string space)
-    {
-        foreach (var set in _sets.Keys.Where(set => set.StartsWith($"{space}/", StringComparison.Ordinal)).ToArray())
-        {
-            _sets.Remove(set);
-        }
-    }
+    public void ForgetAll(string space) => _sets.Remove(space);
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassAll(
-        _sets, new("", new Set(0, [], [])), PassSet, set => _sets.Add(set.Key, set.Value));
+    public void SerializeFields(ref SnapshotFields fields) => fields.PassAll<(string Space, string Name, Set Value)>(
+        [.. _sets.SelectMany(static space => space.Value.Select(set => (space.Key, set.Key, set.Value)))],
+        ("", "", new Set(0, [], [])),
+        PassSet,
+        set => Store(set.Space, set.Name, set.Value));
 
-    private static KeyValuePair<string, Set> PassSet(ref SnapshotFields fields, KeyValuePair<string, Set> set) => new(
-        fields.Pass(set.Key),
+    private static (string Space, string Name, Set Value) PassSet(
+        ref SnapshotFields fields, (string Space, string Name, Set Value) set) => (
+        fields.Pass(set.Space),
+        fields.Pass(set.Name),
         new Set(
             fields.Pass(set.Value.Owner),
             fields.PassAll(
@@ -102,6 +97,37 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
                         static (ref fields, process) => new Process(
                             fields.Pass(process.Id), fields.Pass(process.SeenMs))))),
             fields.PassAll(set.Value.Remembered, 0L, static (ref fields, number) => fields.Pass(number))));
+
+    private Set? Find(string space, string name) =>
+        _sets.TryGetValue(space, out var sets) && sets.TryGetValue(name, out var set) ? set : null;
+
+    private void Store(string space, string name, Set set)
+    {
+        if (!_sets.TryGetValue(space, out var sets))
+        {
+            _sets[space] = sets = new(StringComparer.Ordinal);
+        }
+
+        sets[name] = set;
+    }
+
+    // Counts a new set. In a full namespace, it replaces the first set of the same owner that no running build claims.
+    // Another owner's set is never evicted, because the caller could then claim it.
+    private ResultCode MakeRoom(NamespaceState space, long owner)
+    {
+        var capacity = !space.HasCapacityForSchedules(1) ? ResultCode.ScheduleQuota
+            : space.ScheduleSets >= Limits.SetsPerNamespace ? ResultCode.TooManySets
+            : ResultCode.Done;
+        if (capacity == ResultCode.Done)
+        {
+            space.ScheduleSets++;
+            return capacity;
+        }
+
+        var sets = _sets.GetValueOrDefault(space.Name);
+        var idle = sets?.FirstOrDefault(set => set.Value.Owner == owner && !set.Value.Builds.Any(IsRunning)).Key;
+        return idle is not null && sets!.Remove(idle) ? ResultCode.Done : capacity;
+    }
 
     // Adds the build that made the claim, or updates it in place if it is already listed. If the list is full, the
     // least recently seen build is evicted.

@@ -4,23 +4,38 @@ namespace Sched.Engine;
 /// Tracks recent changes to schedules, including deleted schedules. Each change is a record in the store. This log
 /// determines which change records and old schedule revisions the store must keep.
 /// </summary>
-internal sealed class ChangeLog(ApplyContext entry, EntryReads reads, RunTable runs, RunHistory history)
+internal sealed class ChangeLog(
+    ApplyContext entry, EntryReads reads, RunTable runs, QueueTable queues, RunHistory history)
     : ISnapshotPart, IDisposable
 {
     private const int ForgottenPerAdvance = 1_000;
+
+    // Bounds the work of one change. It is more than a change adds, so a namespace returns to its quota.
+    private const int EvictedPerChange = 64;
 
     private readonly PagedTable<ChangeRow> _rows = new();
 
     // Maps a schedule name's hash to the slot of its newest change.
     private readonly SeqIndex _newestOfName = new();
+
+    // The changes that retain an old revision, oldest first in each namespace, and the size of those revisions.
+    private readonly SortedSet<(uint Namespace, long Seq, int Slot)> _retaining = [];
+    private readonly SortedDictionary<uint, long> _retainedBytes = [];
     private int _oldest = -1;
     private int _newest = -1;
 
     /// <summary>
     /// Adds a newly written revision. The replaced revision stays pinned in the store until this change is evicted.
     /// </summary>
-    public void AddRevision(long name, uint space, long seq, long replaced) =>
-        Add(new ChangeRow { Seq = seq, Ended = replaced, Name = name, Namespace = space, IsRevision = true });
+    public void AddRevision(in ScheduleRow replaced, uint space, long seq) => Add(new ChangeRow
+    {
+        Seq = seq,
+        Ended = replaced.Revision,
+        EndedBytes = replaced.Bytes,
+        Name = replaced.Name,
+        Namespace = space,
+        IsRevision = true,
+    });
 
     /// <summary>
     /// Records a pause, resume or delete and returns its sequence number. A delete also pins the schedule's last
@@ -42,6 +57,7 @@ internal sealed class ChangeLog(ApplyContext entry, EntryReads reads, RunTable r
         {
             Seq = record.Seq,
             Ended = kind == ScheduleChangeKind.Delete ? schedule.Revision : 0,
+            EndedBytes = kind == ScheduleChangeKind.Delete ? schedule.Bytes : 0,
             NewestEnd = kind == ScheduleChangeKind.Delete ? schedule.NewestEnd : 0,
             Name = schedule.Name,
             Namespace = schedule.Namespace,
@@ -154,6 +170,7 @@ internal sealed class ChangeLog(ApplyContext entry, EntryReads reads, RunTable r
         if (row.Ended != 0)
         {
             history.PinRecord(row.Ended);
+            Retain(slot);
         }
 
         if (!row.IsRevision)
@@ -187,7 +204,50 @@ internal sealed class ChangeLog(ApplyContext entry, EntryReads reads, RunTable r
         }
 
         _newestOfName.Add(row.Name, slot);
+        if (row.Ended != 0)
+        {
+            Retain(slot);
+        }
+
         KeepWithinLimits(slot);
+        KeepWithinQuota(row.Namespace, slot);
+    }
+
+    private void Retain(int slot)
+    {
+        ref readonly var row = ref _rows.Peek(slot);
+        _retaining.Add((row.Namespace, row.Seq, slot));
+        _retainedBytes[row.Namespace] = _retainedBytes.GetValueOrDefault(row.Namespace) + row.EndedBytes;
+    }
+
+    // Old revisions may use as many bytes again as the byte quota. They are evicted instead of being counted toward the
+    // quota, so that deleting a schedule frees its bytes. The newest change can always be undone.
+    private void KeepWithinQuota(uint space, int newest)
+    {
+        var bytesMax = queues.Namespace(space).MayHave.PayloadBytes;
+        for (var i = 0; i < EvictedPerChange && _retainedBytes.GetValueOrDefault(space) > bytesMax; i++)
+        {
+            var slot = OldestRetaining(space);
+            if (slot == newest)
+            {
+                return;
+            }
+
+            RemoveThrough(slot);
+        }
+    }
+
+    private int OldestRetaining(uint space) => _retaining.GetViewBetween((space, 0, 0), (space + 1, 0, 0)).Min.Slot;
+
+    // Removes a change and the earlier changes of its schedule name.
+    private void RemoveThrough(int slot)
+    {
+        if (_rows.Peek(slot).PreviousOfName is >= 0 and var previous)
+        {
+            RemoveThrough(previous);
+        }
+
+        Remove(slot);
     }
 
     private void KeepWithinLimits(int newest)
@@ -238,6 +298,8 @@ internal sealed class ChangeLog(ApplyContext entry, EntryReads reads, RunTable r
         if (row.Ended != 0)
         {
             history.UnpinRecord(row.Ended);
+            _retaining.Remove((row.Namespace, row.Seq, slot));
+            _retainedBytes[row.Namespace] -= row.EndedBytes;
         }
 
         if (!row.IsRevision)

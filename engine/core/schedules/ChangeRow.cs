@@ -22,6 +22,9 @@ internal struct ChangeRow : IRow
 
     public uint Namespace;
 
+    /// <summary>The <see cref="ScheduleSpec.Bytes"/> of the revision <see cref="Ended"/>.</summary>
+    public int EndedBytes;
+
     /// <summary>
     /// Whether the change created a new revision of the schedule. If so, the store record is kept alive by the
     /// schedule, not by the change log.
@@ -43,6 +46,7 @@ internal struct ChangeRow : IRow
         fields.Pass(ref NewestEnd);
         fields.Pass(ref AtMs);
         fields.Pass(ref Namespace);
+        fields.Pass(ref EndedBytes);
         fields.Pass(ref IsRevision);
         fields.Pass(ref Previous);
         fields.Pass(ref Next);

@@ -154,6 +154,9 @@ public readonly record struct ScheduleSpec
     /// sequentially and then deletes itself.
     /// </summary>
     public long? BackfillAfterMs { get; init; }
+
+    /// <summary>The bytes that the definition counts toward its namespace's byte quota.</summary>
+    internal int Bytes => Job.Spec.Bytes + Definition.Length;
 }
 
 /// <summary>How a schedule handles overlapping and missed occurrences.</summary>
@@ -260,6 +263,9 @@ public enum ScheduleOutcome : byte
 
     /// <summary>The calendar moved the occurrence to the time of another, which stands for both.</summary>
     Merged = 7,
+
+    /// <summary>The namespace was above twice its job or byte quota.</summary>
+    SkippedQuota = 8,
 }
 
 /// <summary>The next occurrences of one schedule.</summary>

@@ -92,13 +92,17 @@ internal sealed class ScheduleFiring(
         var occurrence = RunOf(in row, in armed, isLate: kind != OccurrenceKind.OnTime, basis);
         if (runs.IsFull)
         {
-            // Without a new finish time, a schedule with a fixed delay would be due again immediately.
-            schedules.History.NoteFinish(ref row);
-            schedules.Waiting.Drop(ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
+            Skip(ref row, in occurrence, ScheduleOutcome.SkippedOverlap);
             return;
         }
 
+        // The quota precedes the overlap policy, so that no run is stopped for a run that cannot start.
         var isDue = armed.DueMs <= entry.ClockMs;
+        if (isDue && TrySkipForQuota(ref row, in occurrence))
+        {
+            return;
+        }
+
         if (isDue && row.HasCapacity && !schedules.Waiting.HasDue(in row, armed.DueMs))
         {
             Start(slot, in occurrence);
@@ -227,7 +231,10 @@ internal sealed class ScheduleFiring(
         while (schedules[slot] is { IsPaused: false, HasCapacity: true }
             && schedules.Waiting.TryTake(ref schedules[slot], out var waiting, runs.Wheel.Time))
         {
-            Start(slot, in waiting);
+            if (!TrySkipForQuota(ref schedules[slot], in waiting))
+            {
+                Start(slot, in waiting);
+            }
         }
 
         FireArmed(slot, runs.Wheel.Time, long.MinValue);
@@ -301,6 +308,31 @@ internal sealed class ScheduleFiring(
         {
             schedules.Waiting.Add(ref row, in occurrence);
         }
+    }
+
+    /// <summary>Skips a due occurrence if its namespace is far above a quota.</summary>
+    private bool TrySkipForQuota(ref ScheduleRow row, in WaitingOccurrence occurrence)
+    {
+        var space = queues.Namespace(row.Namespace);
+        if (space.CapacityForRun == ResultCode.Done)
+        {
+            return false;
+        }
+
+        space.LastSkip = (space.CapacityForRun, entry.SteadyMs);
+        Skip(ref row, in occurrence, ScheduleOutcome.SkippedQuota);
+        return true;
+    }
+
+    private void Skip(ref ScheduleRow row, in WaitingOccurrence occurrence, ScheduleOutcome outcome)
+    {
+        // Without a new finish time, a schedule with a fixed delay would be due again immediately.
+        if (row.HasFixedDelay)
+        {
+            schedules.History.NoteFinish(ref row);
+        }
+
+        schedules.Waiting.Drop(ref row, in occurrence, outcome);
     }
 
     /// <summary>Starts the run of an occurrence.</summary>

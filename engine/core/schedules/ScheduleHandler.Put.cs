@@ -34,7 +34,8 @@ internal sealed partial class ScheduleHandler
     /// <param name="space">The schedule's namespace.</param>
     /// <param name="spec">The definition.</param>
     /// <param name="created">How many schedules the same request creates before this one.</param>
-    public ItemResult Admit(NamespaceState space, in ScheduleSpec spec, int created = 0)
+    /// <param name="addedBytes">The total <see cref="GrowthOf"/> of the request's earlier schedules.</param>
+    public ItemResult Admit(NamespaceState space, in ScheduleSpec spec, int created = 0, long addedBytes = 0)
     {
         if (!CommandBounds.Hold(in spec))
         {
@@ -44,7 +45,12 @@ internal sealed partial class ScheduleHandler
         var isKnown = schedules.TryGetSlotByName(NumberOf(space, in spec), out var slot);
         var revision = isKnown ? schedules[slot].Revision : 0;
         var version = VersionOf(space, in spec);
-        var versionCapacity = queues.Versions.CapacityFor(space, in version);
+
+        // A definition that does not grow needs no bytes, not even for its version, so a full namespace can shrink it.
+        var growth = GrowthOf(space, in spec);
+        var needsBytes = !isKnown || growth > 0;
+        var bytes = addedBytes + growth + (queues.Versions.IsNew(in version) ? Limits.VersionBytes : 0);
+        var versionCapacity = queues.Versions.CapacityFor(space, in version, needsBytes);
         var hasCapacity = spec.Job.Spec.Policy is not { } asked || runs.Policies.HasCapacityFor(space.Number, asked);
         return new ItemResult(
             queues.Versions.IsSuperseded(in version) ? ResultCode.Superseded
@@ -53,12 +59,19 @@ internal sealed partial class ScheduleHandler
             : spec.Revision != 0 && spec.Revision != (isKnown ? revision : -1) ? ResultCode.RevisionConflict
             : !isKnown && schedules.Count + created >= Limits.SchedulesMax ? ResultCode.TooManySchedules
             : !isKnown && !space.HasCapacityForSchedules(created + 1) ? ResultCode.ScheduleQuota
+            : needsBytes && space.CapacityForBytes(bytes) != ResultCode.Done ? ResultCode.PayloadQuota
             : spec.Rules.Calendar is { } calendar && schedules.Calendars.Find(space.Name, calendar) is null
                 ? ResultCode.CalendarNotFound
             : hasCapacity ? ResultCode.Done
             : ResultCode.TooManyPolicies,
             revision);
     }
+
+    /// <summary>The bytes that a put would add to the namespace's usage; negative if the definition shrinks.</summary>
+    public int GrowthOf(NamespaceState space, in ScheduleSpec spec) =>
+        !schedules.TryGetSlotByName(NumberOf(space, in spec), out var slot) ? spec.Bytes
+        : schedules.Peek(slot).ContentHash == spec.Job.ContentHash ? 0
+        : spec.Bytes - schedules.Peek(slot).Bytes;
 
     private long NumberOf(NamespaceState space, in ScheduleSpec spec) =>
         JobIds.KeyNumberOf(entry.HashKey, space.Number, spec.Name.Span);
@@ -167,7 +180,7 @@ internal sealed partial class ScheduleHandler
 
         if (!row.IsBackfill)
         {
-            schedules.Changes.AddRevision(row.Name, queue.Namespace, revision, replaced: row.Revision);
+            schedules.Changes.AddRevision(in row, queue.Namespace, revision);
         }
         else if (row.Revision != 0)
         {
@@ -176,6 +189,8 @@ internal sealed partial class ScheduleHandler
 
         var (job, hasMoved) = (spec.Job.Spec, row.MovesOccurrences);
         LinkCalendar(in row, spec.Rules, queues.Namespace(queue.Namespace).Name);
+        queues.Namespace(queue.Namespace).ScheduleBytes += spec.Bytes - row.Bytes;
+        row.Bytes = spec.Bytes;
         row.Revision = revision;
         row.ContentHash = spec.Job.ContentHash;
         row.Namespace = queue.Namespace;

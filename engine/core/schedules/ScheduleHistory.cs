@@ -274,7 +274,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         ScheduleOutcome.FiredLate => DayOutcome.Late,
         ScheduleOutcome.SkippedMisfire => DayOutcome.Missed,
         ScheduleOutcome.SkippedPaused => DayOutcome.Paused,
-        ScheduleOutcome.SkippedOverlap or ScheduleOutcome.DroppedBuffer => DayOutcome.Skipped,
+        ScheduleOutcome.SkippedOverlap or ScheduleOutcome.SkippedQuota or ScheduleOutcome.DroppedBuffer =>
+            DayOutcome.Skipped,
         _ => DayOutcome.None,
     };
 

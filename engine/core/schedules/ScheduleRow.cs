@@ -59,6 +59,9 @@ internal struct ScheduleRow : IRow
     /// </summary>
     public int Zones;
 
+    /// <summary>The current definition's <see cref="ScheduleSpec.Bytes"/>.</summary>
+    public int Bytes;
+
     public int MisfireThresholdMs;
 
     /// <summary>
@@ -164,6 +167,7 @@ internal struct ScheduleRow : IRow
         fields.Pass(ref HasStartedAll);
         fields.Pass(ref ListedWith);
         fields.Pass(ref Zones);
+        fields.Pass(ref Bytes);
     }
 }
 
@@ -292,7 +296,7 @@ internal struct OccurrenceHistory : IRow
         private OccurrenceRow _first;
     }
 
-    [InlineArray((int)ScheduleOutcome.Merged)]
+    [InlineArray((int)ScheduleOutcome.SkippedQuota)]
     internal struct OutcomeTotals
     {
         private long _first;

@@ -98,6 +98,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         Invariant.Holds(row.Running == 0);
         Disarm(slot);
         _queues.Namespace(row.Namespace).Schedules--;
+        _queues.Namespace(row.Namespace).ScheduleBytes -= row.Bytes;
         _queues.CountSchedule(row.Terms.Queue, -1);
         row.IsExhausted = true;
         Unplanned.Update(ref row);

@@ -29,9 +29,13 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     /// <summary>
     /// Checks the quotas for an operation that neither submits nor removes anything. A new row counts as a submission.
     /// </summary>
-    public ResultCode CapacityFor(NamespaceState space, in VersionStamp stamp) =>
+    /// <param name="space">The version's namespace.</param>
+    /// <param name="stamp">The version.</param>
+    /// <param name="needsBytes">Whether the byte quota can reject a new row.</param>
+    public ResultCode CapacityFor(NamespaceState space, in VersionStamp stamp, bool needsBytes = true) =>
         IsNew(in stamp)
-        && space.CapacityForChange(Limits.VersionBytes, entry.SteadyMs) is not ResultCode.Done and var full
+        && space.CapacityForChange(needsBytes ? Limits.VersionBytes : 0, entry.SteadyMs)
+            is not ResultCode.Done and var full
             ? full
             : CapacityForRow(space, in stamp);
 

@@ -16,9 +16,6 @@ internal sealed class BuildRules(ModelState state)
 
     private int _lastOrder;
 
-    // The owner of each schedule set: the first non-anonymous caller to claim it.
-    private readonly Dictionary<(string Space, string Set), long> _owners = [];
-
     /// <summary>
     /// Forgets a namespace's schedule sets when the namespace is deleted, because its name may be reused.
     /// </summary>
@@ -26,36 +23,33 @@ internal sealed class BuildRules(ModelState state)
     {
         if (command is DeleteNamespace { Name: var space } && result.Code == ResultCode.Done)
         {
-            Array.ForEach([.. _builds.Keys.Where(build => build.Space == space)], build => _builds.Remove(build));
-            Array.ForEach(
-                [.. _processes.Keys.Where(process => process.Space == space)], process => _processes.Remove(process));
-            Array.ForEach([.. _owners.Keys.Where(set => set.Space == space)], set => _owners.Remove(set));
+            Forget(space, set: null);
         }
     }
 
     public void Check(ClaimScheduleSet claim, Result result)
     {
-        if (!state.Namespaces.ContainsKey(claim.Namespace))
+        if (!state.Namespaces.TryGetValue(claim.Namespace, out var space))
         {
             Expect.Code(result, ResultCode.NamespaceNotFound);
             return;
         }
 
-        var set = (claim.Namespace, claim.Set);
-        var owner = _owners.GetValueOrDefault(set);
+        var isNew = !space.SetOwners.TryGetValue(claim.Set, out var owner);
         if (owner != 0 && claim.Owner != 0 && owner != claim.Owner)
         {
             Expect.Code(result, ResultCode.NotYourSet);
             return;
         }
 
-        Expect.Code(result, ResultCode.Done);
-        if (claim.IsGoodbye && !_builds.Keys.Any(build => (build.Space, build.Set) == set))
+        var code = isNew && !claim.IsGoodbye ? MakeRoom(space, claim.Owner) : ResultCode.Done;
+        Expect.Code(result, code);
+        if (code != ResultCode.Done || (isNew && claim.IsGoodbye))
         {
             return;
         }
 
-        _owners[set] = owner == 0 ? claim.Owner : owner;
+        space.SetOwners[claim.Set] = owner == 0 ? claim.Owner : owner;
         var nowMs = state.SteadyMs;
         var known = (claim.Namespace, claim.Set, claim.Build);
         var process = (claim.Namespace, claim.Set, claim.Build, claim.Process);
@@ -79,10 +73,9 @@ internal sealed class BuildRules(ModelState state)
             _builds[known] = (leaving.Order, runs ? leaving.SeenMs : -1);
         }
 
-        var termMs = state.TermStartMs - state.SteppedMs;
         var builds = _builds.Where(build => (build.Key.Space, build.Key.Set) == (claim.Namespace, claim.Set)).ToList();
         var newest = builds
-            .Where(build => build.Value.SeenMs >= 0 && nowMs - Math.Max(build.Value.SeenMs, termMs) <= 600_000)
+            .Where(build => IsRunning(build.Value.SeenMs))
             .OrderByDescending(static build => build.Value.Order).FirstOrDefault();
         foreach (var gone in builds.Where(build => build.Value.Order > newest.Value.Order))
         {
@@ -90,5 +83,38 @@ internal sealed class BuildRules(ModelState state)
         }
 
         Expect.Number(result.Number, newest.Key == known ? 1 : 0, "Whether the build decides");
+    }
+
+    private bool IsRunning(long seenMs) =>
+        seenMs >= 0 && state.SteadyMs - Math.Max(seenMs, state.TermStartMs - state.SteppedMs) <= 600_000;
+
+    // In a full namespace, a new set replaces the owner's first set that has no running build.
+    private ResultCode MakeRoom(ModelNamespace space, long owner)
+    {
+        if (space.HasCapacityForSchedule(state))
+        {
+            return ResultCode.Done;
+        }
+
+        var idle = space.SetOwners.FirstOrDefault(set => set.Value == owner && !_builds.Any(
+            build => (build.Key.Space, build.Key.Set) == (space.Name, set.Key) && IsRunning(build.Value.SeenMs))).Key;
+        if (idle is null)
+        {
+            return ResultCode.ScheduleQuota;
+        }
+
+        space.SetOwners.Remove(idle);
+        Forget(space.Name, idle);
+        return ResultCode.Done;
+    }
+
+    private void Forget(string space, string? set)
+    {
+        Array.ForEach(
+            [.. _builds.Keys.Where(build => build.Space == space && build.Set == (set ?? build.Set))],
+            build => _builds.Remove(build));
+        Array.ForEach(
+            [.. _processes.Keys.Where(process => process.Space == space && process.Set == (set ?? process.Set))],
+            process => _processes.Remove(process));
     }
 }

@@ -46,6 +46,8 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     public void Advance(long nowMs, bool isDone, EffectsReader effects, Func<long, ScheduleView?> findSchedule)
     {
         _moves.Notices.Clear();
+        var quotas = new QuotaSkipRules(state, findSchedule);
+        _moves.IsSkippedForQuota = quotas.IsSkipped;
         foreach (var schedule in state.Schedules.Values.ToList())
         {
             if (isDone || HasGoneOn(schedule, findSchedule(schedule.Seq)))
@@ -56,6 +58,8 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             }
         }
 
+        _moves.IsSkippedForQuota = null;
+        quotas.Check();
         effects.ExpectNotices(_moves.Notices);
     }
 
@@ -115,7 +119,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         var version = ModelVersion.OfSchedule(Text(spec.Name), spec.Version, spec.VersionOwner);
         var code = space.Versions.IsSuperseded(version)
             ? ResultCode.Superseded
-            : space.CapacityFor(version, state, actual);
+            : space.CapacityFor(version, state, actual, needsBytes: known is null || GrowthOf(known, in spec) > 0);
         code = code == ResultCode.Done ? Put(space, known, in spec, queueName, records) : code;
         if (version.Number > 0 && code is ResultCode.Done or ResultCode.Duplicate)
         {
@@ -141,9 +145,17 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             return ResultCode.RevisionConflict;
         }
 
-        if (known is null && state.Schedules.Keys.Count(key => key.Namespace == space.Name) >= space.Limits.Schedules)
+        if (known is null && !space.HasCapacityForSchedule(state))
         {
             return ResultCode.ScheduleQuota;
+        }
+
+        var version = ModelVersion.OfSchedule(Text(spec.Name), spec.Version, spec.VersionOwner);
+        var bytes = GrowthOf(known, in spec);
+        if ((known is null || bytes > 0)
+            && space.CapacityFor(jobs: null, bytes + space.Versions.BytesFor(version), state) != ResultCode.Done)
+        {
+            return ResultCode.PayloadQuota;
         }
 
         if (spec.Rules.Calendar is { } calendar && !space.Calendars.ContainsKey(calendar))
@@ -154,6 +166,11 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         var isDeferred = known is { Waiting.Count: > 0 } && _storedBytes >= Limits.SubmitBytesMax;
         return isDeferred ? ResultCode.Partial : ResultCode.Done;
     }
+
+    private static long GrowthOf(ModelSchedule? known, in ScheduleSpec spec) =>
+        known?.Spec.Job.ContentHash == spec.Job.ContentHash
+            ? 0
+            : ModelNamespace.BytesOf(spec) - (known is null ? 0 : ModelNamespace.BytesOf(known.Spec));
 
     private ResultCode Put(
         ModelNamespace space, ModelSchedule? known, in ScheduleSpec spec, string queueName, RecordRules records)
@@ -195,14 +212,14 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             known.KnownMs = hasMoved && spec.Rules.HasFixedDelay ? state.ClockMs : known.KnownMs;
         }
 
+        if (!known.IsBackfill)
+        {
+            state.Changes.Add(space, known, revision, ended: known.Revision, state.ClockMs - state.SteppedMs);
+        }
+
         // A schedule cannot become a backfill later, or stop being one.
         known.Spec = spec with { BackfillAfterMs = known.Spec.BackfillAfterMs };
         Point(known, queue);
-        if (!known.IsBackfill)
-        {
-            state.Changes.Add(known, revision, ended: known.Revision, state.ClockMs - state.SteppedMs);
-        }
-
         known.Revision = revision;
         known.RunsLeft = spec.Rules.RunsMax;
         known.Failures = 0;

@@ -10,6 +10,9 @@ internal sealed class ScheduleTransitions(ModelState state)
     /// </summary>
     public List<LeaseNotice> Notices { get; } = [];
 
+    /// <summary>If set, decides instead of the model whether a quota skips an occurrence.</summary>
+    public Func<ModelSchedule, ModelOccurrence, bool>? IsSkippedForQuota { get; set; }
+
     /// <summary>
     /// Fires the planned runs that are due or have reached their fire time. If a run is past the misfire threshold, it
     /// and all later planned runs are dropped.
@@ -38,7 +41,10 @@ internal sealed class ScheduleTransitions(ModelState state)
         {
             var first = schedule.Waiting[0];
             schedule.Waiting.RemoveAt(0);
-            Start(schedule, first);
+            if (!TrySkipForQuota(schedule, first))
+            {
+                Start(schedule, first);
+            }
         }
     }
 
@@ -56,6 +62,11 @@ internal sealed class ScheduleTransitions(ModelState state)
 
         var overlap = schedule.Spec.Rules.Overlap;
         var isTooEarly = occurrence.DueMs > state.ClockMs;
+        if (!isTooEarly && TrySkipForQuota(schedule, occurrence))
+        {
+            return;
+        }
+
         if (!isTooEarly && schedule.HasCapacity && schedule.Waiting.TrueForAll(other => other.DueMs > occurrence.DueMs))
         {
             Start(schedule, occurrence);
@@ -183,6 +194,23 @@ internal sealed class ScheduleTransitions(ModelState state)
     {
         schedule.WriteDown(outcome, occurrence.FireTimeMs, occurrence.FireTimeMs, 1, isAtLeast: false, run: 0);
         schedule.Days.Add(occurrence.Day, ModelDays.OutcomeOf(outcome), runs: 0, runMs: 0);
+    }
+
+    private bool TrySkipForQuota(ModelSchedule schedule, ModelOccurrence occurrence)
+    {
+        if (!(IsSkippedForQuota?.Invoke(schedule, occurrence) ?? state.Namespaces[schedule.Namespace].SkipsRuns(state)))
+        {
+            return false;
+        }
+
+        if (schedule.HasFixedDelay)
+        {
+            schedule.NoteFinish(state.ClockMs);
+        }
+
+        schedule.QuotaSkips++;
+        Drop(schedule, occurrence, ScheduleOutcome.SkippedQuota);
+        return true;
     }
 
     private void Start(ModelSchedule schedule, ModelOccurrence occurrence)

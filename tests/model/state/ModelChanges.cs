@@ -10,17 +10,26 @@ internal sealed class ModelChanges
 
     public IEnumerable<(string Namespace, string Name)> Names => _all.Select(static change => change.Of).Distinct();
 
-    /// <param name="schedule">The schedule that was changed.</param>
+    /// <param name="space">The schedule's namespace.</param>
+    /// <param name="schedule">The schedule that was changed, with the definition from before the change.</param>
     /// <param name="seq">The change's sequence number.</param>
     /// <param name="ended">The schedule revision that this change replaced or deleted; 0 if there is none.</param>
     /// <param name="atMs">Time of the change, excluding clock steps.</param>
-    public void Add(ModelSchedule schedule, long seq, long ended, long atMs)
+    public void Add(ModelNamespace space, ModelSchedule schedule, long seq, long ended, long atMs)
     {
         var of = (schedule.Namespace, schedule.Name);
-        _all.Add(new Change(of, seq, ended, atMs));
+        _all.Add(new Change(of, seq, ended, atMs, space, ended == 0 ? 0 : ModelNamespace.BytesOf(schedule.Spec)));
         if (_all.Count(change => change.Of == of) > PerScheduleMax)
         {
             _all.Remove(_all.First(change => change.Of == of));
+        }
+
+        // Above the byte quota, the oldest revisions are evicted, with the earlier changes of their schedules.
+        List<Change> Retaining() => _all.FindAll(change => change.Space == space && change.Ended != 0);
+        for (var i = 0; i < 64 && Retaining().Sum(static change => change.Bytes) > space.Limits.PayloadBytes; i++)
+        {
+            var oldest = Retaining()[0];
+            _all.RemoveAll(change => change.Of == oldest.Of && change.Seq <= oldest.Seq && oldest.Seq != seq);
         }
     }
 
@@ -38,5 +47,6 @@ internal sealed class ModelChanges
         .Distinct()
         .OrderDescending();
 
-    private sealed record Change((string Namespace, string Name) Of, long Seq, long Ended, long AtMs);
+    private sealed record Change(
+        (string Namespace, string Name) Of, long Seq, long Ended, long AtMs, ModelNamespace Space, long Bytes);
 }

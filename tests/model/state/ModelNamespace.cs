@@ -16,6 +16,9 @@ internal sealed class ModelNamespace(string name)
     /// <summary>The revision and the data of each calendar.</summary>
     public Dictionary<string, (long Revision, string Data)> Calendars { get; } = [];
     public Dictionary<string, ModelRun> RunsById { get; } = [];
+
+    /// <summary>The owner of each schedule set: the first caller to claim it that is no operator.</summary>
+    public SortedDictionary<string, long> SetOwners { get; } = new(StringComparer.Ordinal);
     public ModelWork Work { get; } = new();
     public ModelVersions Versions { get; } = new();
 
@@ -78,10 +81,11 @@ internal sealed class ModelNamespace(string name)
     /// Checks whether a version without a job fits in the quotas. A retained version can always be raised. As for jobs,
     /// the model trusts the engine's rate limit errors.
     /// </summary>
-    public ResultCode CapacityFor(ModelVersion version, ModelState state, ResultCode actual) =>
+    public ResultCode CapacityFor(ModelVersion version, ModelState state, ResultCode actual, bool needsBytes = true) =>
         Versions.BytesFor(version) == 0 ? ResultCode.Done
         : actual == ResultCode.SubmitQuota && Submits.Rule.IsSet ? actual
-        : CapacityFor(jobs: null, Versions.BytesFor(version), state) is not ResultCode.Done and var full ? full
+        : needsBytes && CapacityFor(jobs: null, Versions.BytesFor(version), state) is not ResultCode.Done and var full
+            ? full
         : IsFullFor(version, times: 1) ? ResultCode.VersionQuota
         : ResultCode.Done;
 
@@ -105,7 +109,7 @@ internal sealed class ModelNamespace(string name)
     /// batch is opened, except for batches opened by a schedule run. If the number of jobs is null, only the bytes are
     /// checked.
     /// </summary>
-    public ResultCode CapacityFor(int? jobs, long bytes, ModelState state)
+    public ResultCode CapacityFor(int? jobs, long bytes, ModelState state, int times = 1)
     {
         if (Limits is { Jobs: 1_000_000_000, PayloadBytes: 1L << 46 })
         {
@@ -119,10 +123,19 @@ internal sealed class ModelNamespace(string name)
             .. state.Batches.Where(batch => batch.Namespace == Name && batch.Run is null)
                 .SelectMany(batch => state.FollowUpsOf(batch).Select(batch.BytesOf)),
         ];
-        return sizes.Length + jobs > Limits.Jobs ? ResultCode.JobQuota
-            : sizes.Sum() + Versions.Bytes + bytes > Limits.PayloadBytes ? ResultCode.PayloadQuota
+        var definitions = state.Schedules.Values.Where(each => each.Namespace == Name).Sum(each => BytesOf(each.Spec));
+        return sizes.Length + jobs > times * Limits.Jobs ? ResultCode.JobQuota
+            : sizes.Sum() + definitions + Versions.Bytes + bytes > times * Limits.PayloadBytes ? ResultCode.PayloadQuota
             : ResultCode.Done;
     }
+
+    /// <summary>Whether the namespace is above twice its job or byte quota.</summary>
+    public bool SkipsRuns(ModelState state) => CapacityFor(jobs: 0, bytes: 0, state, times: 2) != ResultCode.Done;
+
+    public bool HasCapacityForSchedule(ModelState state) =>
+        state.Schedules.Keys.Count(key => key.Namespace == Name) + SetOwners.Count < Limits.Schedules;
+
+    public static long BytesOf(ScheduleSpec schedule) => schedule.Job.Spec.Bytes + schedule.Definition.Length;
 
     private bool IsFullFor(ModelVersion version, int times) => Versions.BytesFor(version) > 0
         && Versions.Count >= times * (Limits.Jobs == 1_000_000_000 ? 10_000_000 : 100 * Limits.Jobs);

@@ -51,6 +51,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public List<long> SeenUntilMs { get; } = [];
     public int RunsLeft { get; set; }
     public int Failures { get; set; }
+    public long QuotaSkips { get; set; }
     public long SucceededMs { get; set; }
     public long FailedMs { get; set; }
 

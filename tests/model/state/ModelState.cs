@@ -558,7 +558,7 @@ internal sealed partial class ModelState
     {
         if (!schedule.IsBackfill)
         {
-            Changes.Add(schedule, ++LastSeq, ended, ClockMs - SteppedMs);
+            Changes.Add(Namespaces[schedule.Namespace], schedule, ++LastSeq, ended, ClockMs - SteppedMs);
         }
     }
 

@@ -47,6 +47,23 @@ public sealed class AlertMonitorTests : IDisposable
     }
 
     [Fact]
+    public void A_skipped_run_has_an_alert_that_names_the_quota_until_it_is_raised()
+    {
+        _cluster.Leader.Run(() => _cluster.Leader.SubmitAsync("default", "mail", jobs: 3));
+        Propose(new PutNamespace("default", null) { Limits = new NamespaceLimits(Jobs: 1) });
+        _cluster.Leader.Run(() => _cluster.Leader.PutSchedulesAsync("mail", schedules: 1));
+        _cluster.Leader.Rest(Minute);
+        Assert.DoesNotContain("RUNS_SKIPPED jobs", _cluster.Open);
+
+        _cluster.Leader.Rest(60 * Minute);
+        Assert.Contains("RUNS_SKIPPED jobs", _cluster.Open);
+
+        Propose(new PutNamespace("default", null) { Limits = new NamespaceLimits(Jobs: 100) });
+        _cluster.Leader.Rest(10 * Minute);
+        Assert.DoesNotContain("RUNS_SKIPPED jobs", _cluster.Open);
+    }
+
+    [Fact]
     public void A_batch_with_a_cancelled_job_has_an_alert_until_it_is_accepted()
     {
         var (name, id) = ("b"u8.ToArray(), "b/a"u8.ToArray());
@@ -61,9 +78,6 @@ public sealed class AlertMonitorTests : IDisposable
         Propose(new AcceptBatch("default", "b"));
         _cluster.Leader.Rest(10 * Minute);
         Assert.Empty(_cluster.Open);
-
-        void Propose(Command command) =>
-            _cluster.Leader.Run(() => _cluster.Leader.Runtime.ProposeAsync("test", command));
     }
 
     [Fact]
@@ -285,6 +299,9 @@ public sealed class AlertMonitorTests : IDisposable
         _cluster.Leader.Rest(2 * Minute);
         Assert.Equal(["ALERT_CHECK_FAILED n1", "QUEUE_WITHOUT_WORKERS mail"], _cluster.Open.Order());
     }
+
+    private void Propose(Command command) =>
+        _cluster.Leader.Run(() => _cluster.Leader.Runtime.ProposeAsync("test", command));
 
     private void SubmitOrdered(string queue)
     {

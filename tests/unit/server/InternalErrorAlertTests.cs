@@ -19,7 +19,7 @@ public sealed class InternalErrorAlertTests
 
         time.Advance(TimeSpan.FromMinutes(14));
         alerts.InternalErrors.ResolveIfQuiet();
-        MessageAssert.Mentions(Assert.Single(alerts.All).Message, "GetJob", "metrics");
+        MessageAssert.Mentions(Assert.Single(alerts.All).Message, "GetJob|metrics");
 
         time.Advance(TimeSpan.FromMinutes(1));
         alerts.InternalErrors.ResolveIfQuiet();

@@ -211,4 +211,7 @@ public enum OccurrenceOutcome
 
     /// <summary>The calendar moved the occurrence to the time of another one, and they started one run.</summary>
     Merged = 7,
+
+    /// <summary>The occurrence was skipped because the namespace was above twice its job or byte quota.</summary>
+    SkippedQuota = 8,
 }

@@ -201,14 +201,8 @@ public sealed partial class LimitTests
             cluster.Apply(new PutCalendar("default", $"{i}", default)).Code == ResultCode.Done)),
         [nameof(Limits.CalendarBytesMax)] = n => InGroup(cluster =>
             cluster.Apply(new PutCalendar("default", "c", new byte[n])).Code == ResultCode.Done),
-        [nameof(Limits.SetsMax)] = n => InGroup(cluster => StaysOlder(cluster, "first", () =>
-        {
-            cluster.ClockMs++;
-            for (var i = 1; i < n; i++)
-            {
-                cluster.Apply(new ClaimScheduleSet("default", $"{i}", "old"));
-            }
-        })),
+        [nameof(Limits.SetsPerNamespace)] = n => InGroup(cluster => Enumerable.Range(0, (int)n).All(i =>
+            cluster.Apply(new ClaimScheduleSet("default", $"{i}", "old")).Code == ResultCode.Done)),
         [nameof(Limits.BuildsPerSet)] = n => InGroup(cluster => StaysOlder(cluster, "set", () =>
         {
             cluster.ClockMs++;
@@ -455,6 +449,39 @@ public sealed partial class LimitTests
     }
 
     [Fact]
+    public void Deleted_schedules_are_retained_only_up_to_the_byte_quota()
+    {
+        using var cluster = new NearLimitEngine();
+        cluster.Apply(new PutNamespace("default", null) { Limits = new NamespaceLimits(PayloadBytes: 2_500) });
+        byte[][] names = [[(byte)'a'], [(byte)'b'], [(byte)'c']];
+
+        foreach (var name in names)
+        {
+            cluster.Apply(
+                new PutSchedules("default", ["q"], [new ScheduleSpec { Name = name, Definition = new byte[1_000] }]),
+                new ChangeSchedules("default", [name], ScheduleChange.Delete));
+        }
+
+        Assert.Equal([0, 2, 2], names.Select(name => cluster.Engine.Schedules.ChangesOf(1, name).Length));
+    }
+
+    [Fact]
+    public void Claims_never_evict_the_schedule_sets_of_another_namespace()
+    {
+        using var cluster = new NearLimitEngine();
+        cluster.Apply(new PutNamespace("other", false), new ClaimScheduleSet("other", "shop", "b") { Owner = 1 });
+        cluster.ClockMs++;
+
+        for (var i = 0; i <= 10_000; i++)
+        {
+            cluster.Apply(new ClaimScheduleSet("default", $"{i}", "b") { Owner = i + 2 });
+        }
+
+        Assert.Equal(1, cluster.Engine.Schedules.OwnerOfSet("other", "shop"));
+        Assert.Equal(ResultCode.Done, cluster.Apply(new ClaimScheduleSet("other", "mail", "b")).Code);
+    }
+
+    [Fact]
     public void A_full_cluster_requeues_nothing_and_skips_occurrences()
     {
         using var cluster = new NearLimitEngine();
@@ -498,7 +525,7 @@ public sealed partial class LimitTests
     }
 
     [Fact]
-    public void A_schedule_row_is_200_bytes() => Assert.Equal(200, Unsafe.SizeOf<ScheduleRow>());
+    public void A_schedule_row_is_208_bytes() => Assert.Equal(208, Unsafe.SizeOf<ScheduleRow>());
 
     private static bool InGroup(Func<NearLimitEngine, bool> takes)
     {

@@ -24,7 +24,8 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
                 Revision = random.Next(4) == 0 ? random.Next(-1, 4) : 0,
             },
         4 when random.Next(3) == 0 => ManualRun(space, queue),
-        4 when random.Next(4) == 0 => new ClaimScheduleSet(space, "shop", $"{random.Next(4)}")
+        4 when random.Next(4) == 0 => new ClaimScheduleSet(
+            space, random.Next(4) == 0 ? $"set{random.Next(3)}" : "shop", $"{random.Next(4)}")
         {
             Owner = random.Next(9) / 4,
             Process = random.Next(3),
