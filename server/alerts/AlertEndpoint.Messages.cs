@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Sched.Server.Auth;
+using Sched.Server.Jobs;
 using Sched.V1;
 using static Sched.Server.Requests.ApiErrors;
 using To = Sched.V1.NotificationChannel.ToOneofCase;
@@ -23,6 +24,7 @@ internal sealed partial class AlertEndpoint
     private static readonly TimeSpan TestTimeout = TimeSpan.FromSeconds(4);
 
     private readonly NotificationChannels _targets = new(node);
+    private readonly FairLimiter _puts = new(callsMax: 1);
     private readonly DashboardSettingsStore _page = new(node);
 
     /// <summary>Delivers alert notifications; null in the simulator.</summary>
@@ -30,7 +32,7 @@ internal sealed partial class AlertEndpoint
 
     public override Task<NotificationChannel> PutNotificationChannel(
         PutNotificationChannelRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(async () =>
+        PutOneAtATimeAsync(context, async () =>
         {
             var target = request.Channel ?? new NotificationChannel();
             ThrowIf(FieldValidator.Name("channel.name", target.Name) ?? ErrorOf(target));
@@ -131,6 +133,11 @@ internal sealed partial class AlertEndpoint
             ThrowIf(ApiErrors.Of(await _targets.PutAsync(Caller.Of(context).Text, server), "mail"));
             return new PutSmtpServerResponse();
         });
+
+    // Concurrent puts would all pass the limits on the number of channels.
+    private Task<NotificationChannel> PutOneAtATimeAsync(
+        ServerCallContext context, Func<Task<NotificationChannel>> put) => node.Scheduler.RunAsync(
+            () => _puts.TakeAsync(CallerHeaders.ClientOf(context.GetHttpContext()), put, context.CancellationToken));
 
     private static bool HasCertificate(string text)
     {

@@ -24,9 +24,14 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
             ThrowIf(open is null ? ApiErrors.Of(ResultCode.NamespaceNotFound, space) : null);
 
             // Token expiry alerts reveal API token names, so only administrators see them.
-            var isAdministrator = Caller.Of(context).Principal.May(Role.Admin, "");
+            var principal = Caller.Of(context).Principal;
+            var isAdministrator = principal.May(Role.Admin, "");
+
+            // A node without a leader does not learn of revocations.
+            var isTrusted = !StaleRead.IsEnough || route.StateAge < ClusterHealth.TokensTrustedFor
+                || principal.Token.Id == 0;
             bool IsShown(AlertKey key) =>
-                key.Namespace == space || (isAdministrator && key.Name == NodeAlerts.TokenExpiring);
+                isTrusted && (key.Namespace == space || (isAdministrator && key.Name == NodeAlerts.TokenExpiring));
             return new ListAlertsResponse
             {
                 Alerts =

@@ -70,7 +70,13 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
             ThrowIf(caller.Principal.Token.Id != 0
                 ? AuthErrors.NamedLogin()
                 : ErrorOfName(request.Name) ?? ErrorOfGrants(request.Grants));
-            return await Logins.CreateForAsync(caller, request, _page.Find().DerivedFrom);
+
+            // The provider decides how long a login takes, so it could wait until the settings no longer show it.
+            var settings = _page.Find();
+            ThrowIf(request.ProviderHash == DashboardSettingsStore.HashOf(settings.Oidc)
+                ? null
+                : AuthErrors.ProviderChanged());
+            return await Logins.CreateForAsync(caller, request, settings.DerivedFrom);
         });
 
     public override Task<RevokeTokensResponse> Logout(LogoutRequest request, ServerCallContext context) =>

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Google.Protobuf;
 using Sched.Engine;
 using Sched.Server.Membership;
@@ -34,6 +35,10 @@ internal sealed class DashboardSettingsStore(Replica node)
         : issuer.Rules.Count == 0
             ? ApiErrors.InvalidField("settings.oidc.rules", "at least one rule is required.")
         : null;
+
+    /// <summary>See <see cref="CreateLoginRequest.ProviderHash"/>.</summary>
+    public static ByteString HashOf(OidcProvider? provider) =>
+        ByteString.CopyFrom(SHA256.HashData(provider?.ToByteArray() ?? []));
 
     public static DashboardSettings WithoutSecret(DashboardSettings settings)
     {

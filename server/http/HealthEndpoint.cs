@@ -31,8 +31,12 @@ internal sealed class HealthEndpoint(
         HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context)
     {
         var (client, isKnown) = (CallerHeaders.ClientOf(context.GetHttpContext()), IsKnown(request.Service));
+
+        // The stream keeps its request, in which two bytes of unknown fields can take a whole object.
+        var known = new HealthCheckRequest { Service = request.Service }.CalculateSize();
+        var bytes = known + ((request.CalculateSize() - known) / 2L * RequestMemoryEstimate.BytesPerObject);
         using var held = new MemoryReservation();
-        ApiErrors.ThrowIf(held.TryHold(_watches, client, RequestMemoryGuard.SmallBytes + request.CalculateSize())
+        ApiErrors.ThrowIf(held.TryHold(_watches, client, RequestMemoryGuard.SmallBytes + bytes)
             ? null
             : ApiErrors.TooMuchHeld(client, _watches.PerClient));
 

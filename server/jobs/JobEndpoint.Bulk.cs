@@ -163,6 +163,8 @@ internal sealed partial class JobEndpoint
                 "These jobs belong to schedules with a fixed delay that have another active run."),
             ResultCode.AlreadyFinished => (ErrorReason.AlreadyFinished, "These jobs have already finished."),
             ResultCode.UniqueConflict => (ErrorReason.UniqueConflict, "Other unfinished jobs hold their unique keys."),
+            ResultCode.CommandRoleRequired => (ErrorReason.PermissionDenied,
+                "These jobs belong to batches with a command follow-up, which requires the role 'command'."),
             ResultCode.QueueNotFound => (ErrorReason.QueueNotFound, "The new queue does not exist."),
             ResultCode.QueueQuota or ResultCode.JobQuota or ResultCode.PayloadQuota => (ErrorReason.QuotaExceeded,
                 "The namespace has reached one of its limits. To see them, run: schedctl namespace list."),

@@ -15,8 +15,8 @@ namespace Sched.Server.Queues;
 /// <param name="node">The leader.</param>
 /// <param name="space">The namespace.</param>
 /// <param name="queue">The queue; empty to delete the namespace itself.</param>
-/// <param name="caller">The caller, for the audit log.</param>
-internal sealed class CascadingDelete(Replica node, string space, string queue, string caller)
+/// <param name="caller">The caller.</param>
+internal sealed class CascadingDelete(Replica node, string space, string queue, Caller caller)
 {
     private const int NamesMax = 10;
     private const int SchedulesPerCommand = 1_000;
@@ -53,10 +53,10 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
                 new() { Queue = queue, States = { JobState.Dead, JobState.Unknown }, Blocking = true }, since);
         }
 
-        var applied = await node.Runtime.ProposeAsync(caller, NewCommand(isForced));
+        var applied = await node.Runtime.ProposeAsync(caller.Text, NewCommand(isForced));
         while (applied.Result.Code == ResultCode.Partial)
         {
-            applied = await node.Runtime.ProposeAsync(caller, NewCommand(isForced));
+            applied = await node.Runtime.ProposeAsync(caller.Text, NewCommand(isForced));
         }
 
         if (applied.Result.Code == ResultCode.NotEmpty)
@@ -132,7 +132,7 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
         {
             // If a schedule has too many runs to cancel in one log entry, the next iteration continues with it.
             var change = new ChangeSchedules(space, names, Engine.ScheduleChange.DeleteAndCancel);
-            ThrowIf(ApiErrors.Of((await node.Runtime.ProposeAsync(caller, change)).Result.Code, space));
+            ThrowIf(ApiErrors.Of((await node.Runtime.ProposeAsync(caller.Text, change)).Result.Code, space));
         }
     }
 
@@ -162,20 +162,32 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
     private async Task CancelAsync(JobFilter filter, long since)
     {
         var (number, of, left) = Look();
-        if ((filter.Blocking ? left.BlockingJobs : left.Jobs - left.BlockingJobs) > 0 && FindChange() is null)
+        var started = FindChange()?.Number;
+        if ((filter.Blocking ? left.BlockingJobs : left.Jobs - left.BlockingJobs) > 0 && started is null)
         {
             var states = filter.States.Aggregate(0, static (states, state) => states | (1 << (int)state));
             var start = new StartBulkOperation(
                 space, $"delete-{number}-{of}-{node.Host.AppliedIndex}",
                 new BulkAction(BulkKind.Cancel, IsForced: true),
-                new BulkScope(queue, (ushort)states, IsFailed: false), filter.ToByteArray());
-            ThrowIf(ApiErrors.Of((await node.Runtime.ProposeAsync(caller, start)).Result.Code, space));
+                new BulkScope(queue, (ushort)states, IsFailed: false), filter.ToByteArray())
+            {
+                Restrictions = caller.RestrictionsIn(space),
+            };
+            var result = (await node.Runtime.ProposeAsync(caller.Text, start)).Result;
+            ThrowIf(ApiErrors.Of(result.Code, space));
+            started = result.Number;
         }
 
         while (FindChange() is not null && node.Time.GetElapsedTime(since) < Timeout)
         {
             await Task.Delay(Pause, node.Time);
         }
+
+        const ResultCode Denied = ResultCode.CommandRoleRequired;
+        ThrowIf(node.Host.Read(engine => engine.BulkOperations.List(space)).Any(
+            change => change.Number == started && change.Rejections.Any(static each => each.Code == Denied))
+            ? ApiErrors.Of(Denied, queue)
+            : null);
     }
 
     private BulkView? FindChange() => node.Host.Read(engine => engine.BulkOperations.List(space)).LastOrDefault(

@@ -85,7 +85,7 @@ internal sealed partial class QueueEndpoint
     private async Task<Deletion> DeleteAsync(
         string space, string queue, bool isForced, bool isCheck, ServerCallContext context)
     {
-        var delete = new CascadingDelete(node, space, queue, Caller.Of(context).Text);
+        var delete = new CascadingDelete(node, space, queue, Caller.Of(context));
         await node.Runtime.BarrierAsync(context.CancellationToken);
         return isCheck ? await delete.CheckAsync(isForced) : await delete.DeleteAsync(isForced);
     }

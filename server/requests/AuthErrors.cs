@@ -106,6 +106,10 @@ internal static class AuthErrors
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "Only single sign-on can log in another user. Omit the name, or create an API token for the user.");
 
+    public static ApiError ProviderChanged() => new(
+        StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
+        "The single sign-on settings have changed during the login. Try again.");
+
     public static ApiError HashTaken() => new(
         StatusCode.PermissionDenied, ErrorReason.PermissionDenied,
         "Another token or login has this secret or certificate. Use a new one, or revoke that token first.");

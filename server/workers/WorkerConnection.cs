@@ -259,7 +259,7 @@ internal sealed partial class WorkerConnection(
     {
         if (_ended.TrySetException(ApiErrors.NotReading(why).ToException()))
         {
-            Log.Dropped(_logger, _session!.Id, why);
+            Log.Dropped(_logger, _session!.ShownId, why);
             _outgoing.Clear();
             Streams.Abort(context);
         }

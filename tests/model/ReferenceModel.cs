@@ -104,7 +104,7 @@ public sealed class ReferenceModel
 
     private void Check(Command command, Result result, EffectsReader effects, in EngineFacts facts)
     {
-        _state.BeginCommand();
+        _state.BeginCommand(command);
         if (_bootstrap.Permits(command, result))
         {
             Dispatch(command, result, effects, in facts);

@@ -71,7 +71,9 @@ internal sealed class BulkOperationHandler(
             entry.Spend(1);
             if (IsMeant(change, run))
             {
-                var code = Change(change, run, change.Changed + counts[ResultCode.Done]);
+                var code = change.Command.Restrictions.Protects(history.Batches.BatchOf(run))
+                    ? ResultCode.CommandRoleRequired
+                    : Change(change, run, change.Changed + counts[ResultCode.Done]);
                 counts[code] = counts.GetValueOrDefault(code) + 1;
             }
         }

@@ -46,6 +46,7 @@ internal sealed partial class BulkTable : ISnapshotPart
         fields.Pass(start.Filter))
     {
         Total = fields.Pass(start.Total),
+        Restrictions = new() { WithoutCommands = fields.Pass(start.Restrictions.WithoutCommands) },
     };
 
     private static BulkRejection PassRejection(ref SnapshotFields fields, BulkRejection rejection) =>

@@ -110,7 +110,10 @@ public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs
 public sealed record SubmitBlock(string Namespace, string Queue, JobBlock Jobs) : Command
 {
     /// <summary>Converts the block to a command that lists each job individually.</summary>
-    public SubmitJobs Split() => new(Namespace, [Queue], [.. Enumerable.Range(0, Jobs.Count).Select(Jobs.JobAt)]);
+    public SubmitJobs Split() => new(Namespace, [Queue], [.. Enumerable.Range(0, Jobs.Count).Select(Jobs.JobAt)])
+    {
+        Restrictions = Restrictions,
+    };
 }
 
 /// <summary>

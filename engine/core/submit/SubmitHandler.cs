@@ -141,8 +141,7 @@ internal sealed partial class SubmitHandler(
             return rejection;
         }
 
-        if (claim.Replaced > 0 && history.Batches.BatchOf(claim.Replaced) is var other && other != batch
-            && entry.Restrictions.Protects(other))
+        if (claim.Replaced > 0 && IsProtected(history.Batches.BatchOf(claim.Replaced), asked.Follows))
         {
             return new ItemResult(ResultCode.CommandRoleRequired);
         }
@@ -178,6 +177,11 @@ internal sealed partial class SubmitHandler(
         history.Batches.AddJob(batch, result.Seq, queues[queue].Name, isFollowUp: false);
         return result;
     }
+
+    // A follow-up has no caller, and so no role. It may replace only the jobs of its parent's batch.
+    private bool IsProtected(BatchState? batch, FollowUp? follows) => follows is null
+        ? entry.Restrictions.Protects(batch)
+        : batch is { MayStartCommand: true } && batch != history.Batches.BatchOf(follows.Seq);
 
     private ResultCode CapacityIn(BatchState? batch) => batch switch
     {

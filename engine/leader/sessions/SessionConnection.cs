@@ -20,6 +20,9 @@ public sealed class SessionConnection
 
     public string Id { get; }
 
+    /// <summary>See <see cref="SessionIds.ShownOf"/>.</summary>
+    public string ShownId => SessionIds.ShownOf(_session.Id);
+
     public uint Number => _session.Number;
 
     public long TtlMs => _session.TtlMs;

@@ -77,7 +77,7 @@ internal sealed partial class SessionTracker
             }
             else if (!session.IsExpiring && LeftOf(session) <= TimeSpan.Zero)
             {
-                Log.Silent(_logger, SessionIds.TextOf(session.Id), (long)silent.TotalMilliseconds);
+                Log.Silent(_logger, SessionIds.ShownOf(session.Id), (long)silent.TotalMilliseconds);
                 _own.Watch(ExpireAsync(session));
             }
         }

@@ -33,9 +33,15 @@ internal static class RequestMemoryEstimate
     private static readonly Dictionary<MessageDescriptor, Shape> Shapes = [];
 
     private static readonly FrozenDictionary<string, (MessageDescriptor Type, Shape Shape, MessageDescriptor Json)>
-        ByMethod = PublicCalls.All.ToFrozenDictionary(
+        ByMethod = PublicCalls.All.Concat(StandardCalls).ToFrozenDictionary(
             static method => $"/{method.Service.FullName}/{method.Name}",
             static method => (method.InputType, ShapeOf(method.InputType), JsonBodyOf(method)));
+
+    private static IEnumerable<MethodDescriptor> StandardCalls =>
+    [
+        .. Grpc.Health.V1.Health.Descriptor.Methods, .. Grpc.Reflection.V1.ServerReflection.Descriptor.Methods,
+        .. Grpc.Reflection.V1Alpha.ServerReflection.Descriptor.Methods,
+    ];
 
     /// <summary>Returns the bytes that parsing a request allocates beyond its allowance.</summary>
     /// <param name="method">The path of the RPC. The estimate is 0 if there is no such RPC.</param>

@@ -59,9 +59,11 @@ internal sealed partial class OidcLogin(
 
         var (name, grants) = await CountAsync(oidcClient.FindAsync(code, state, context.RequestAborted), address);
         using var client = authenticator.Administrator(context);
+        var provider = DashboardSettingsStore.HashOf(oidcClient.Settings);
         var made = await IssuedToken.CreateAsync(hash => new AccessService.AccessServiceClient(client.Invoker)
             .CreateLoginAsync(
-                new() { Hash = hash, Name = name, Grants = { grants } }, cancellationToken: context.RequestAborted));
+                new() { Hash = hash, Name = name, Grants = { grants }, ProviderHash = provider },
+                cancellationToken: context.RequestAborted));
         authenticator.Keep(context, made);
         LoginPage.Go(context, LoginPage.ReturnPath(state.To));
     }

@@ -99,7 +99,7 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
             return;
         }
 
-        if (state.FindBatch(close.Namespace, close.Name) is not { } batch)
+        if (state.FindBatch(close.Namespace, close.Name) is not { } batch || batch.Number > state.CheckedSeq)
         {
             Expect.Code(result, ResultCode.BatchNotFound);
             return;
@@ -128,6 +128,7 @@ internal sealed class BatchRules(ModelState state, BulkRules bulk)
     private void Check(AcceptBatch accept, Result result)
     {
         var batch = state.FindBatch(accept.Namespace, accept.Name);
+        batch = batch?.Number > state.CheckedSeq ? null : batch;
         Expect.Code(result, batch switch
         {
             null when !state.Namespaces.ContainsKey(accept.Namespace) => ResultCode.NamespaceNotFound,

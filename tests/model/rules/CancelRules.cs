@@ -22,7 +22,8 @@ internal sealed class CancelRules(ModelState state)
         for (var i = 0; i < cancel.Jobs.Length; i++)
         {
             var id = Encoding.UTF8.GetString(cancel.Jobs[i].Id.Span);
-            if (!space.RunsById.TryGetValue(id, out var run) || !(state.Exists(run) || HasMore(run)))
+            if (!space.RunsById.TryGetValue(id, out var run) || !(state.Exists(run) || HasMore(run))
+                || run.Seq > state.CheckedSeq)
             {
                 Expect.Answer(result.Items[i], ResultCode.JobNotFound, null, $"cancel of '{id}'");
                 continue;

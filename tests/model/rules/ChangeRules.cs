@@ -45,7 +45,7 @@ internal sealed class ChangeRules(ModelState state)
         for (var i = 0; i < jobs.Length; i++)
         {
             var id = Encoding.UTF8.GetString(jobs[i].Id.Span);
-            if (!space.RunsById.TryGetValue(id, out var run) || !state.Exists(run))
+            if (!space.RunsById.TryGetValue(id, out var run) || !state.Exists(run) || run.Seq > state.CheckedSeq)
             {
                 Expect.Answer(result.Items[i], ResultCode.JobNotFound, null, $"change of '{id}'");
                 continue;

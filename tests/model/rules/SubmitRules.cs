@@ -73,6 +73,7 @@ internal sealed class SubmitRules(ModelState state)
             return;
         }
 
+        batch = batch?.Number > state.CheckedSeq ? null : batch;
         if (!spec.Batch.IsEmpty && batch is not { TakesJobs: true })
         {
             Expect.Answer(result, batch is null ? ResultCode.BatchNotFound : ResultCode.BatchDone, null, about);
@@ -175,6 +176,12 @@ internal sealed class SubmitRules(ModelState state)
 
         var name = Encoding.UTF8.GetString(spec.Schedule.Span);
         var isKnown = state.Schedules.TryGetValue((space.Name, name), out schedule);
+        if (isKnown && schedule!.Revision > state.CheckedSeq)
+        {
+            Expect.Answer(result, ResultCode.Overtaken, null, about);
+            return false;
+        }
+
         if (isKnown && schedule!.HasCapacity)
         {
             return true;

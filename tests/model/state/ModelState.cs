@@ -133,7 +133,11 @@ internal sealed partial class ModelState
     public static long ExpiresMs(ModelRun run) =>
         run.EndedMs + (long)TimeSpan.FromHours(run.KeptHours).TotalMilliseconds;
 
-    public void BeginCommand() => _orderOfCommand = ++_order;
+    public void BeginCommand(Command command) =>
+        (_orderOfCommand, CheckedSeq) = (++_order, command.Restrictions.CheckedSeq ?? long.MaxValue);
+
+    /// <summary>The current command does not apply to jobs, batches and revisions with a higher number.</summary>
+    public long CheckedSeq { get; private set; }
 
     /// <summary>Schedules a run for the given time.</summary>
     public void Schedule(ModelRun run, long untilMs)

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Sched.Tests.Architecture;
 
-/// <summary>The interaction table in <c>docs/testing.md</c> has no gaps, and names only tests that exist.</summary>
+/// <summary>The interaction table in <c>tests/INTERACTIONS.md</c> has no gaps, and names only tests that exist.</summary>
 public sealed partial class InteractionTableTests
 {
     private const string Impossible = "Cannot occur: ";
@@ -66,11 +66,10 @@ public sealed partial class InteractionTableTests
     // report the gap.
     private static Cell[] ReadCells()
     {
-        var section = File.ReadAllText(Repository.Absolute("docs/testing.md")).Split("\n## ")
-            .Single(static text => text.StartsWith("Interaction table\n", StringComparison.Ordinal));
+        var page = File.ReadAllText(Repository.Absolute("tests/INTERACTIONS.md"));
         return
         [
-            .. from feature in section.Split("\n### ").Skip(1)
+            .. from feature in page.Split("\n## ").Skip(1)
                let lines = feature.Split('\n')
                from row in lines.Where(static line => line.StartsWith('|')).Skip(2).DefaultIfEmpty("|||")
                let fields = row.Split('|', StringSplitOptions.TrimEntries)

@@ -18,6 +18,7 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
         { "POST /v1/jobs:move", "{'ids': ['b/1'], 'queue': 'other'}" },
         { "DELETE /v1/unique-keys/k", null },
         { "PUT /v1/unique-keys/k", "{'type': 't'}" },
+        { "PUT /v1/unique-keys/k", "{'type': 't', 'id': '2', 'batch': 'b'}" },
     };
 
     [Theory, MemberData(nameof(Changes))]
@@ -46,6 +47,42 @@ public sealed class CommandFollowUpTests : IAsyncDisposable
 
         await _node.Node.WhenAsync(
             static engine => engine.BulkOperations.List("default") is [{ State: Engine.BulkState.Done }]);
+        Assert.Equal(expected, (string?)(await owner.MustAsync("GET /v1/jobs/b%2F1"))["state"]);
+    }
+
+    [Fact]
+    public async Task A_forced_queue_deletion_does_not_cancel_the_job_without_the_role()
+    {
+        var (owner, operate) = await OpenAsync("command");
+
+        // The deletion polls for the end of its bulk operation.
+        var deleting = operate.ReasonAsync("DELETE /v1/queues/default?force=true");
+        await Raft.Eventually.HoldsAsync(
+            () =>
+            {
+                _node.Node.MoveTo(_node.Node.Now.AddMilliseconds(10));
+                return Task.FromResult(deleting.IsCompleted);
+            },
+            "the deletion ends");
+
+        Assert.Equal("PERMISSION_DENIED", await deleting);
+        Assert.Equal("SCHEDULED", (string?)(await owner.MustAsync("GET /v1/jobs/b%2F1"))["state"]);
+    }
+
+    [Theory]
+    [InlineData("command", "SCHEDULED")]
+    [InlineData("report", "CANCELLED")]
+    public async Task Another_jobs_follow_up_does_not_replace_the_job(string followUp, string expected)
+    {
+        var (owner, operate) = await OpenAsync(followUp);
+        await operate.MustAsync("POST /v1/jobs", """
+            {'type': 't', 'queue': 'own', 'on_success': {'type': 't', 'unique': {'key': 'k', 'on_conflict': 'REPLACE'}}}
+            """);
+
+        var lease = (string?)(await operate.MustAsync("POST /v1/queues/own:poll"))["jobs"]![0]!["lease"];
+        await operate.MustAsync($"POST /v1/leases/{lease}", "{'success': null}");
+
+        await _node.Node.WhenAsync(static engine => engine.History.ListFollowUps(1).Count == 0);
         Assert.Equal(expected, (string?)(await owner.MustAsync("GET /v1/jobs/b%2F1"))["state"]);
     }
 

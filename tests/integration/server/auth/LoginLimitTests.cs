@@ -1,4 +1,6 @@
+using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using Sched.Tests.Integration.Server;
 using Sched.V1;
 using Xunit;
@@ -78,13 +80,24 @@ public sealed class LoginLimitTests : IAsyncDisposable
     {
         var (anna, admin) = (await _node.TokenAsync("anna", Role.Admin), await _node.TokenAsync("root", Role.Admin));
         await (await LogInAsync(anna)).MustAsync("PUT /v1/dashboard-settings", SingleSignOn);
-        await IssuedToken.CreateAsync(hash => _node.Socket.CreateLoginAsync(
-            new() { Hash = hash, Name = "bob", Grants = { new RoleBinding { Role = Role.Admin } } }));
+        await SignOnAsync(await ProviderAsync());
 
         var revoked = await admin.MustAsync("DELETE /v1/tokens/anna");
 
         Assert.True((bool?)revoked["derived_single_sign_on"]);
         Assert.Equal(["bob"], NamesIn(revoked));
+    }
+
+    [Fact]
+    public async Task A_single_sign_on_that_outlasts_its_provider_is_rejected()
+    {
+        var stolen = await LogInAsync(await _node.TokenAsync("anna", Role.Admin));
+        await stolen.MustAsync("PUT /v1/dashboard-settings", SingleSignOn);
+        var provider = await ProviderAsync();
+
+        await stolen.MustAsync("PUT /v1/dashboard-settings", "{}");
+
+        Assert.Equal("PERMISSION_DENIED", (await Rejection.OfAsync(SignOnAsync(provider))).Reason);
     }
 
     public ValueTask DisposeAsync() => _node.DisposeAsync();
@@ -93,6 +106,18 @@ public sealed class LoginLimitTests : IAsyncDisposable
 
     private static IEnumerable<string?> NamesIn(JsonNode revoked) =>
         revoked["derived_tokens"]!.AsArray().Select(static token => (string?)token!["name"]);
+
+    private async Task<OidcProvider> ProviderAsync() => (await _node.Socket.GetDashboardSettingsAsync(new())).Oidc;
+
+    // Makes the call that a node makes when the provider has authenticated a user.
+    private Task<IssuedToken> SignOnAsync(OidcProvider provider) =>
+        IssuedToken.CreateAsync(hash => _node.Socket.CreateLoginAsync(new()
+        {
+            Hash = hash,
+            Name = "bob",
+            Grants = { new RoleBinding { Role = Role.Admin } },
+            ProviderHash = ByteString.CopyFrom(SHA256.HashData(provider.ToByteArray())),
+        }));
 
     private async Task<JsonApi> LogInAsync(JsonApi caller)
     {

@@ -11,6 +11,7 @@ namespace Sched.Tests.Integration.Access;
 public sealed class OvertakenAuthorizationTests : IAsyncDisposable
 {
     private const string Plain = "{'type': 'plain'}";
+    private const string PutChannel = "POST /v1/notification-channels";
     private const string Command = "{'type': 'command'}";
 
     private readonly SecuredNode _node = new();
@@ -106,18 +107,29 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_operator_does_not_replace_a_channel_that_is_created_after_the_check()
+    public async Task An_operator_does_not_delete_a_channel_that_is_taken_over_after_the_check()
     {
         var (attacker, admin) = await CallersAsync(Role.Operate);
-        const string Put = "POST /v1/notification-channels";
+        await attacker.MustAsync(PutChannel, "{'name': 'c', 'queue': 'q', 'namespaces': ['default']}");
 
         var reason = await _node.OvertakeAsync(
-            [() => admin.MustAsync(Put, "{'name': 'c', 'webhook': 'https://pager.example'}")],
-            () => attacker.ReasonAsync(Put, "{'name': 'c', 'queue': 'q', 'namespaces': ['default']}"));
+            [() => admin.MustAsync(PutChannel, "{'name': 'c', 'webhook': 'https://pager.example'}")],
+            () => attacker.ReasonAsync("DELETE /v1/notification-channels/c"));
 
         Assert.Equal("OVERLOADED", reason);
         var channel = (await admin.MustAsync("GET /v1/notification-channels"))["channels"]![0]!;
         Assert.Equal("pager.example", (string?)channel["webhook"]);
+    }
+
+    [Fact]
+    public async Task Concurrent_puts_do_not_exceed_the_limit_on_channels()
+    {
+        var attacker = await _node.TokenAsync("attacker", Role.Operate);
+
+        var reasons = await Task.WhenAll(Enumerable.Range(0, 50).Select(
+            i => attacker.ReasonAsync(PutChannel, $"{{'name': 'c{i}', 'queue': 'q', 'namespaces': ['default']}}")));
+
+        Assert.Equal(5, reasons.Count(static reason => reason.Length == 0));
     }
 
     [Fact]

@@ -56,6 +56,21 @@ public sealed class ParsingTests(AuthCluster cluster) : IClassFixture<AuthCluste
         Assert.Equal("OVERLOADED", await CallAsync(token, "JobService", "SubmitJob", groups));
     }
 
+    [Fact]
+    public async Task A_health_check_that_would_take_much_memory_requires_a_token()
+    {
+        byte[] groups = [.. Enumerable.Range(0, 16_000).Select(static i => (byte)(0x13 + (i % 2)))];
+        var bytes = Marshallers.Create(static (byte[] sent) => sent, static read => read);
+        var call = new Method<byte[], byte[]>(MethodType.Unary, "grpc.health.v1.Health", "Check", bytes, bytes);
+        var options = new CallOptions(cancellationToken: Cancellation);
+        await cluster.Nodes[0].Invoker.AsyncUnaryCall(call, null, options, groups[..2]);
+
+        var rejection = await Rejection.OfAsync(
+            () => cluster.Nodes[0].Invoker.AsyncUnaryCall(call, null, options, groups).ResponseAsync);
+
+        Assert.Equal("TOKEN_REQUIRED", rejection.Reason);
+    }
+
     // About 4 MB, with 215,000 jobs.
     private static string FollowUpTrees()
     {

@@ -58,9 +58,9 @@ public sealed class CorruptionTests
     public void An_unknown_tag_is_reported()
     {
         var bytes = ProposedEntry.Of(new NewTerm()).Write();
-        bytes[EntryLayout.HeaderBytes] = 200;
+        bytes[EntryLayout.HeaderBytes] = 100;
         var fault = Assert.Throws<FormatException>(() => EntryReader.Read(Corruptor.Resealed(bytes)));
-        MessageAssert.Mentions(fault.Message, "command tag|200");
+        MessageAssert.Mentions(fault.Message, "command tag|100");
     }
 
     [Fact]

@@ -122,7 +122,7 @@ public sealed class GoldenTests
         { nameof(AcceptBatch), "29 0473686f70 046e657773" },
         { nameof(RecordAuditEvent), "1f 11 056e6f646534" },
         { nameof(DeleteQueue), "20 0473686f70 046d61696c" },
-        { nameof(DeleteNamespace), "21 0473686f70 02 03 ac02 01 0470616765 0107 01" },
+        { nameof(DeleteNamespace), "21 0473686f70 02 03 ac02 01 0470616765 0107 00 01" },
         {
             nameof(ChangeAlerts),
             """
