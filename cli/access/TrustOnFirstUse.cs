@@ -218,7 +218,7 @@ internal sealed class TrustOnFirstUse
     private static async Task<(string? Authority, bool IsTrusted)> AskAsync(
         string endpoint, CertificateCheck trusts, CancellationToken stop)
     {
-        var (isTrusted, mismatch) = ((bool?)null, "");
+        var (handshakes, mismatch) = (new List<bool>(), "");
         using var http = new HttpClient(new SocketsHttpHandler
         {
             AllowAutoRedirect = false,
@@ -227,7 +227,7 @@ internal sealed class TrustOnFirstUse
             {
                 RemoteCertificateValidationCallback = (_, certificate, chain, errors) =>
                 {
-                    isTrusted = isTrusted is not false && trusts(certificate, chain, errors);
+                    handshakes.Add(trusts(certificate, chain, errors));
                     mismatch = NodeTrust.DescribeNameMismatch(certificate, errors) ?? "";
                     return true;
                 },
@@ -239,6 +239,7 @@ internal sealed class TrustOnFirstUse
             DefaultRequestVersion = HttpVersion.Version20,
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
+        bool AreTrusted() => handshakes.Count > 0 && !handshakes.Contains(false);
         try
         {
             var address = new Uri(new Uri(NodeSocket.AddressOf(endpoint)), NodeTrust.Path);
@@ -249,9 +250,9 @@ internal sealed class TrustOnFirstUse
             }
 
             var authority = answer.IsSuccessStatusCode ? await answer.Content.ReadAsStringAsync(stop) : null;
-            return (authority, isTrusted is true || NodeSocket.Is(endpoint));
+            return (authority, AreTrusted() || NodeSocket.Is(endpoint));
         }
-        catch (HttpRequestException) when (isTrusted is true)
+        catch (HttpRequestException) when (AreTrusted())
         {
             // Fetching the CA failed, perhaps because a proxy forwards only gRPC. That is harmless, because the
             // certificate is already trusted.

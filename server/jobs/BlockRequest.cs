@@ -30,7 +30,7 @@ internal static class BlockRequest
                 "block.lengths", $"they sum to {bytes}, but the payloads total {block.Payloads.Length} bytes.")
             : block.DueOffsetsMs.Count > 0 && block.DueOffsetsMs.Count != block.Lengths.Count ? ApiErrors.InvalidField(
                 "block.due_offsets_ms", $"it has {block.DueOffsetsMs.Count} values for {block.Lengths.Count} jobs.")
-            : null);
+            : JobRequests.FollowUpCountError("block.common", common));
 
         // Count the common fields once per job, because they may be stored with each job although they are sent only
         // once.
@@ -41,9 +41,14 @@ internal static class BlockRequest
     public static IEnumerable<V1.JobSpec> Split(V1.JobBlock block)
     {
         JobIds.IsOfSeries(Encoding.UTF8.GetBytes(block.Common.Id), out var high, out var low);
+
+        // The jobs share their follow-ups, so that a small request does not become a large one.
+        var common = block.Common.Clone();
+        (common.OnSuccess, common.OnDead) = (null, null);
         for (var (i, start) = (0, 0); i < block.Lengths.Count; start += block.Lengths[i++])
         {
-            var (job, later) = (block.Common.Clone(), Times.ToDuration(LaterMs(block, i)));
+            var (job, later) = (common.Clone(), Times.ToDuration(LaterMs(block, i)));
+            (job.OnSuccess, job.OnDead) = (block.Common.OnSuccess, block.Common.OnDead);
             job.Id = Encoding.UTF8.GetString(JobIds.TextOf(high, low + (uint)i));
             job.Payload = ByteString.CopyFrom(block.Payloads.Span.Slice(start, block.Lengths[i]));
             if (job.Due is { } due)

@@ -14,8 +14,8 @@ internal sealed class JobAuthorizer(Replica node)
     private readonly JobLookup _lookup = new(node);
 
     /// <summary>
-    /// Returns an error for each job that is missing or that the caller cannot modify, and null for the rest. Also
-    /// returns the restrictions that the command must carry.
+    /// Returns an error for each job that the caller cannot modify, and null for the rest. Also returns the
+    /// restrictions that the command must carry, which keep it from applying to a job that does not exist yet.
     /// </summary>
     /// <param name="caller">The caller.</param>
     /// <param name="space">The jobs' namespace.</param>
@@ -41,7 +41,8 @@ internal sealed class JobAuthorizer(Replica node)
         try
         {
             var job = await _lookup.FindForChangeAsync(space, id);
-            return job.Seq == 0 || !caller.Sees(in job) ? ApiErrors.Of(ResultCode.JobNotFound, id)
+            return job.Seq == 0 ? null
+                : !caller.Sees(in job) ? ApiErrors.Of(ResultCode.JobNotFound, id)
                 : runs ? caller.RunError(ShellJobDetector.Has(job.Spec), space)
                 : null;
         }

@@ -3,13 +3,14 @@ using Sched.Engine;
 using Sched.Leader;
 using Sched.Server.Telemetry;
 using Sched.V1;
+using Sched.Wire.Format;
 using static Sched.Server.Requests.ApiErrors;
 
 namespace Sched.Server.Jobs;
 
 internal sealed partial class JobEndpoint
 {
-    private static readonly Dictionary<int, JobRecord> NoJobs = [];
+    private static readonly Dictionary<int, KnownJob> NoJobs = [];
 
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
     public Task<SubmitJobResponse> SubmitAsync(SubmitJobRequest request, Caller caller, CancellationToken token) =>
@@ -25,7 +26,7 @@ internal sealed partial class JobEndpoint
         ThrowIf((await _lookup.RejectionsAsync(space, [spec], token))[0]);
         var restrictions = await AuthorizeBatchesAsync(space, [request.Job.Batch], caller, token);
         var applied = await ProposeAsync(space, requests.Queues, [spec], caller.Text, restrictions);
-        var known = await KnownJobsAsync(applied);
+        var known = await KnownJobsAsync(applied, caller.KeyOwnerIn(space));
         var result = ResultOf(request.Job, applied, 0, known, epoch, node.ErrorsOf(space), out var error);
         ThrowIf(error);
         return result!;
@@ -89,7 +90,7 @@ internal sealed partial class JobEndpoint
         if (specs.Length > 0)
         {
             var applied = await ProposeAsync(space, requests.Queues, specs, Caller.Of(context).Text, restrictions);
-            var known = await KnownJobsAsync(applied);
+            var known = await KnownJobsAsync(applied, Caller.Of(context).KeyOwnerIn(space));
             var faults = node.ErrorsOf(space);
             for (var i = 0; i < specs.Length; i++)
             {
@@ -135,7 +136,7 @@ internal sealed partial class JobEndpoint
             return new SubmitJobsResponse { BlockResult = first };
         }
 
-        var known = await KnownJobsAsync(applied);
+        var known = await KnownJobsAsync(applied, caller.KeyOwnerIn(space));
         return new SubmitJobsResponse
         {
             Results =
@@ -168,8 +169,8 @@ internal sealed partial class JobEndpoint
     }
 
     // For each duplicate or conflicting submission, reads the existing job for the response. Keyed by index in the
-    // command.
-    private async ValueTask<Dictionary<int, JobRecord>> KnownJobsAsync(AppliedCommand applied)
+    // command. The owner is 0 for a caller that may read all jobs.
+    private async ValueTask<Dictionary<int, KnownJob>> KnownJobsAsync(AppliedCommand applied, long owner)
     {
         var answers = applied.Result.Items;
         if (!Array.Exists(answers, static result => IsKnown(result.Code)))
@@ -179,14 +180,15 @@ internal sealed partial class JobEndpoint
 
         int[] positions = [.. Enumerable.Range(0, answers.Length).Where(i => IsKnown(answers[i].Code))];
         var jobs = await node.Readers.ReadJobsAsync([.. positions.Select(i => answers[i].Seq)]);
-        return positions.Zip(jobs).ToDictionary();
+        return positions.Zip(jobs.Select(job => new KnownJob(
+            job, IsForeign: owner != 0 && job.Seq > 0 && JobBody.Read(job.Spec.Body).Owner != owner))).ToDictionary();
     }
 
     private static bool IsKnown(ResultCode code) =>
         code is ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.UniqueConflict;
 
     private static SubmitResult ResultOf(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<int, JobRecord> knownJobs, long epochUnixMs,
+        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<int, KnownJob> knownJobs, long epochUnixMs,
         NamespaceErrors faults)
     {
         var submitted = ResultOf(job, applied, position, knownJobs, epochUnixMs, faults, out var error);
@@ -196,16 +198,19 @@ internal sealed partial class JobEndpoint
     }
 
     private static SubmitJobResponse? ResultOf(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<int, JobRecord> knownJobs, long epochUnixMs,
+        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<int, KnownJob> knownJobs, long epochUnixMs,
         NamespaceErrors faults, out ApiError? error)
     {
-        var known = knownJobs.GetValueOrDefault(position);
+        var (known, isForeign) = knownJobs.GetValueOrDefault(position);
         var result = applied.Result.Items[position];
         var id = known.Seq > 0 ? JobMapper.IdOf(known) : JobRequests.IdOf(job);
         error = result.Code switch
         {
             ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
                 ApiErrors.Of(result.Code, job.Batch),
+
+            // Otherwise a caller could confirm its guesses of another caller's payload.
+            ResultCode.Duplicate when isForeign && job.Batch.Length == 0 => ApiErrors.Of(ResultCode.JobIdReused, id),
             ResultCode.JobIdReused when job.Batch.Length > 0 => BatchJobIdReused(id),
             ResultCode.NotYourKey or ResultCode.CommandRoleRequired => ApiErrors.Of(result.Code, job.Unique.Key),
             _ => faults.Of(result.Code, id, RequestDefaults.Queue(job.Queue)),
@@ -231,4 +236,6 @@ internal sealed partial class JobEndpoint
             Revision = applied.Index,
         };
     }
+
+    private readonly record struct KnownJob(JobRecord Record, bool IsForeign);
 }

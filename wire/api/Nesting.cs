@@ -11,6 +11,10 @@ public static class Nesting
     /// </summary>
     public const int FollowUpsMax = 50;
 
+    /// <summary>The maximum number of a job's direct and indirect follow-up jobs.</summary>
+    /// <remarks>It allows an <c>on_dead</c> for each job of the longest chain.</remarks>
+    public const int TotalFollowUpsMax = (2 * FollowUpsMax) + 1;
+
     /// <summary>The deepest nesting of JSON objects and arrays. The protobuf parser allows 100 levels.</summary>
     public const int LevelsMax = 64;
 

@@ -55,10 +55,15 @@ public static class Forms
             context.Response.StatusCode = StatusCodes.Status408RequestTimeout;
             return null;
         }
+        catch (BadHttpRequestException e)
+        {
+            context.Response.StatusCode = e.StatusCode;
+            return null;
+        }
         catch (Exception e) when (e is IOException or InvalidDataException or NotSupportedException)
         {
             // The body is too large, incomplete or malformed, or its character set is UTF-7.
-            context.Response.StatusCode = (e as BadHttpRequestException)?.StatusCode ?? StatusCodes.Status400BadRequest;
+            context.Response.StatusCode = StatusCodes.Status400BadRequest;
             return null;
         }
     }

@@ -75,6 +75,18 @@ internal sealed class WaitLoop(Replica node, CancellationToken token)
         {
             var (changed, finished) = (subscription.NextChangeAsync(), subscription.NextFinishAsync());
             await SyncAsync();
+            if (await SendAsync())
+            {
+                return;
+            }
+
+            await CompletesAsync(finished, UpdateInterval);
+            _needsBarrier = !await CompletesAsync(changed, BarrierInterval);
+        }
+
+        // A method of its own, so that a waiting stream does not keep the value in memory.
+        async Task<bool> SendAsync()
+        {
             var value = await read();
             if (keyOf(value) is var key && !key.Equals(sent))
             {
@@ -82,13 +94,7 @@ internal sealed class WaitLoop(Replica node, CancellationToken token)
                 await stream.WriteAsync(value, CancellationToken.None);
             }
 
-            if (IsFinal(value))
-            {
-                return;
-            }
-
-            await CompletesAsync(finished, UpdateInterval);
-            _needsBarrier = !await CompletesAsync(changed, BarrierInterval);
+            return IsFinal(value);
         }
     }
 

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Sched.Tests.Architecture;
 
-/// <summary>The interaction table in <c>tests/INTERACTIONS.md</c> has no gaps, and names only tests that exist.</summary>
+/// <summary>The table in <c>tests/INTERACTIONS.md</c> has no gaps, and names only tests that exist.</summary>
 public sealed partial class InteractionTableTests
 {
     private const string Impossible = "Cannot occur: ";
