@@ -61,9 +61,11 @@ internal sealed class ScheduleAuthorizer(Replica node)
 
         for (var i = 0; i < puts.Length; i++)
         {
-            faults[i] ??= SetOf(puts[i].Schedule) is { } set && !OwnsSet(caller, space, set)
-                ? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space)
-                : null;
+            if (SetOf(puts[i].Schedule) is { } set && !OwnsSet(caller, space, set))
+            {
+                faults[i] ??= await ValidateAsync(caller, space, puts[i].Schedule.Name, runs: false)
+                    ?? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space);
+            }
         }
     }
 
