@@ -48,6 +48,14 @@ public static class ContentHash
     }
 
     /// <summary>
+    /// Makes a job's hash differ between owners. Otherwise a caller could guess another caller's payload, and learn
+    /// from the response whether its submission was a duplicate.
+    /// </summary>
+    /// <param name="owner">The submitter; 0 for all callers that may read every job.</param>
+    /// <param name="hash">The hash of the job's content.</param>
+    public static ulong OfOwner(long owner, ulong hash) => hash ^ ((ulong)owner << 4);
+
+    /// <summary>
     /// Hashes a batch job. Only the type and queue are hashed, so re-adding the job with a different payload is treated
     /// as a duplicate.
     /// </summary>

@@ -121,13 +121,14 @@ internal static class BlockRequest
         var payloads = block.Payloads.Span;
         for (var (i, start) = (0, 0); i < count; start += block.Lengths[i++])
         {
-            // The owner and the trace context are not part of the hash.
+            // The body is hashed without the owner and the trace context.
             var payload = payloads.Slice(start, block.Lengths[i]);
             body.ResetWrittenCount();
             body.Write(head.Span);
             JobBody.WritePayload(body, payload, owner: 0);
             BinaryPrimitives.WriteUInt64LittleEndian(
-                hashes.AsSpan(i * JobBlock.HashBytes), hash(common.DueMs + LaterMs(block, i), body.WrittenSpan));
+                hashes.AsSpan(i * JobBlock.HashBytes),
+                ContentHash.OfOwner(requests.HashOwner, hash(common.DueMs + LaterMs(block, i), body.WrittenSpan)));
 
             var before = bodies.WrittenCount;
             JobBody.WritePayload(bodies, payload, requests.Owner);

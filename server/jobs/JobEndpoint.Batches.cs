@@ -34,7 +34,10 @@ internal sealed partial class JobEndpoint
                 OnSuccess = request.OnSuccess,
                 OnDead = request.OnFinish,
             };
-            var requests = new JobRequests(await node.EpochUnixMsAsync(context.CancellationToken), caller, space);
+
+            // An operator may continue any batch. Other callers get one error for all batches that are not theirs.
+            var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
+            var requests = new JobRequests(epoch, caller, space) { HashOwner = 0 };
             ThrowIf(requests.Read(job, "batch", out var spec));
             ThrowIf(await _lookup.RejectionOfBatchAsync(space, request.Name, context.CancellationToken));
             var open = new OpenBatch(space, spec with { Queue = 0 })
@@ -93,15 +96,15 @@ internal sealed partial class JobEndpoint
             var found = node.Host.Read(engine => engine.Batches.List(
                 RequestDefaults.NumberOf(engine, space), place.First == 0 ? long.MaxValue : place.First, size));
             var caller = Caller.Of(context);
-            var records = caller.IsOwnOnly
-                ? await node.Readers.ReadJobsAsync([.. found.Select(static batch => batch.Number)])
-                : [];
+            var isSeen = caller.IsOwnOnly
+                ? await node.Readers.SelectJobsAsync(
+                    found.Select(static batch => batch.Number), record => record.Seq > 0 && caller.Sees(in record))
+                : null;
             return new ListBatchesResponse
             {
                 Batches =
                 {
-                    found.Where((_, i) => !caller.IsOwnOnly || (records[i].Seq > 0 && caller.Sees(in records[i])))
-                        .Select(batch => WithRate(batch, space, epoch)),
+                    found.Where(batch => isSeen?[batch.Number] ?? true).Select(batch => WithRate(batch, space, epoch)),
                 },
                 NextPageToken = found.Count < size ? "" : new SearchCursor(0, found[^1].Number).ToToken(),
             };

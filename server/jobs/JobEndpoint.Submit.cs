@@ -3,14 +3,16 @@ using Sched.Engine;
 using Sched.Leader;
 using Sched.Server.Telemetry;
 using Sched.V1;
-using Sched.Wire.Format;
 using static Sched.Server.Requests.ApiErrors;
 
 namespace Sched.Server.Jobs;
 
 internal sealed partial class JobEndpoint
 {
-    private static readonly Dictionary<int, KnownJob> NoJobs = [];
+    // Validating this many follow-ups takes a few milliseconds, during which the leader does nothing else.
+    private const int FollowUpsPerTurn = 500;
+
+    private static readonly Dictionary<long, KnownJob?> NoJobs = [];
 
     /// <summary>Submits one job for a caller, whose request may have been forwarded by another node.</summary>
     public Task<SubmitJobResponse> SubmitAsync(SubmitJobRequest request, Caller caller, CancellationToken token) =>
@@ -26,7 +28,7 @@ internal sealed partial class JobEndpoint
         ThrowIf((await _lookup.RejectionsAsync(space, [spec], token))[0]);
         var restrictions = await AuthorizeBatchesAsync(space, [request.Job.Batch], caller, token);
         var applied = await ProposeAsync(space, requests.Queues, [spec], caller.Text, restrictions);
-        var known = await KnownJobsAsync(applied, caller.KeyOwnerIn(space));
+        var known = await KnownJobsAsync(applied);
         var result = ResultOf(request.Job, applied, 0, known, epoch, node.ErrorsOf(space), out var error);
         ThrowIf(error);
         return result!;
@@ -52,23 +54,9 @@ internal sealed partial class JobEndpoint
         var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
         var requests = new JobRequests(epoch, Caller.Of(context), space);
         var results = new SubmitResult[request.Jobs.Count];
-        var positions = new List<int>(results.Length);
-        var specs = new NewJob[results.Length];
-        for (var i = 0; i < results.Length; i++)
-        {
-            if (requests.Read(request.Jobs[i], $"jobs[{i}]", out var spec) is { } error)
-            {
-                results[i] = new SubmitResult { Error = error.ToItem() };
-                continue;
-            }
-
-            specs[positions.Count] = spec;
-            positions.Add(i);
-        }
-
-        // Trim the array to the valid jobs. If all are valid, Array.Resize avoids copying this large array.
-        Array.Resize(ref specs, positions.Count);
-
+        var (specs, positions) = await (request.Jobs.Sum(JobRequests.FollowUpsOf) > FollowUpsPerTurn
+            ? RunExpensiveAsync(context, () => ValidateAsync(request, requests, results))
+            : ValidateAsync(request, requests, results));
         var restrictions = await AuthorizeBatchesAsync(
             space, request.Jobs.Select(static job => job.Batch), Caller.Of(context), context.CancellationToken);
         var rejections = await _lookup.RejectionsAsync(space, specs, context.CancellationToken);
@@ -90,7 +78,7 @@ internal sealed partial class JobEndpoint
         if (specs.Length > 0)
         {
             var applied = await ProposeAsync(space, requests.Queues, specs, Caller.Of(context).Text, restrictions);
-            var known = await KnownJobsAsync(applied, Caller.Of(context).KeyOwnerIn(space));
+            var known = await KnownJobsAsync(applied);
             var faults = node.ErrorsOf(space);
             for (var i = 0; i < specs.Length; i++)
             {
@@ -99,6 +87,34 @@ internal sealed partial class JobEndpoint
         }
 
         return new SubmitJobsResponse { Results = { results } };
+    }
+
+    // Returns the valid jobs and their positions in the request, and sets the results of the others.
+    private static async Task<(NewJob[] Specs, List<int> Positions)> ValidateAsync(
+        SubmitJobsRequest request, JobRequests requests, SubmitResult[] results)
+    {
+        var (specs, positions, followUps) = (new NewJob[results.Length], new List<int>(results.Length), 0);
+        for (var i = 0; i < results.Length; i++)
+        {
+            if ((followUps += JobRequests.FollowUpsOf(request.Jobs[i])) > FollowUpsPerTurn)
+            {
+                followUps = 0;
+                await Task.Yield();
+            }
+
+            if (requests.Read(request.Jobs[i], $"jobs[{i}]", out var spec) is { } error)
+            {
+                results[i] = new SubmitResult { Error = error.ToItem() };
+                continue;
+            }
+
+            specs[positions.Count] = spec;
+            positions.Add(i);
+        }
+
+        // Trim the array to the valid jobs. If all are valid, Array.Resize avoids copying this large array.
+        Array.Resize(ref specs, positions.Count);
+        return (specs, positions);
     }
 
     // Submits a block of jobs as a single command. Returns null if the jobs must instead be validated and submitted
@@ -136,7 +152,7 @@ internal sealed partial class JobEndpoint
             return new SubmitJobsResponse { BlockResult = first };
         }
 
-        var known = await KnownJobsAsync(applied, caller.KeyOwnerIn(space));
+        var known = await KnownJobsAsync(applied);
         return new SubmitJobsResponse
         {
             Results =
@@ -168,27 +184,22 @@ internal sealed partial class JobEndpoint
         return applied;
     }
 
-    // For each duplicate or conflicting submission, reads the existing job for the response. Keyed by index in the
-    // command. The owner is 0 for a caller that may read all jobs.
-    private async ValueTask<Dictionary<int, KnownJob>> KnownJobsAsync(AppliedCommand applied, long owner)
+    // For each duplicate or conflicting submission, reads the existing job for the response. Keyed by sequence number.
+    private async ValueTask<Dictionary<long, KnownJob?>> KnownJobsAsync(AppliedCommand applied)
     {
         var answers = applied.Result.Items;
-        if (!Array.Exists(answers, static result => IsKnown(result.Code)))
-        {
-            return NoJobs;
-        }
-
-        int[] positions = [.. Enumerable.Range(0, answers.Length).Where(i => IsKnown(answers[i].Code))];
-        var jobs = await node.Readers.ReadJobsAsync([.. positions.Select(i => answers[i].Seq)]);
-        return positions.Zip(jobs.Select(job => new KnownJob(
-            job, IsForeign: owner != 0 && job.Seq > 0 && JobBody.Read(job.Spec.Body).Owner != owner))).ToDictionary();
+        return !Array.Exists(answers, static result => IsKnown(result.Code))
+            ? NoJobs
+            : await node.Readers.SelectJobsAsync(
+                answers.Where(static result => IsKnown(result.Code)).Select(static result => result.Seq),
+                static job => job.Seq > 0 ? new KnownJob(JobMapper.IdOf(job), job.DueMs) : null);
     }
 
     private static bool IsKnown(ResultCode code) =>
         code is ResultCode.Duplicate or ResultCode.ReturnedExisting or ResultCode.UniqueConflict;
 
     private static SubmitResult ResultOf(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<int, KnownJob> knownJobs, long epochUnixMs,
+        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> knownJobs, long epochUnixMs,
         NamespaceErrors faults)
     {
         var submitted = ResultOf(job, applied, position, knownJobs, epochUnixMs, faults, out var error);
@@ -198,19 +209,16 @@ internal sealed partial class JobEndpoint
     }
 
     private static SubmitJobResponse? ResultOf(
-        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<int, KnownJob> knownJobs, long epochUnixMs,
+        V1.JobSpec job, AppliedCommand applied, int position, Dictionary<long, KnownJob?> knownJobs, long epochUnixMs,
         NamespaceErrors faults, out ApiError? error)
     {
-        var (known, isForeign) = knownJobs.GetValueOrDefault(position);
         var result = applied.Result.Items[position];
-        var id = known.Seq > 0 ? JobMapper.IdOf(known) : JobRequests.IdOf(job);
+        var known = IsKnown(result.Code) ? knownJobs[result.Seq] : null;
+        var id = known?.Id ?? JobRequests.IdOf(job);
         error = result.Code switch
         {
             ResultCode.BatchNotFound or ResultCode.BatchDone or ResultCode.BatchFull =>
                 ApiErrors.Of(result.Code, job.Batch),
-
-            // Otherwise a caller could confirm its guesses of another caller's payload.
-            ResultCode.Duplicate when isForeign && job.Batch.Length == 0 => ApiErrors.Of(ResultCode.JobIdReused, id),
             ResultCode.JobIdReused when job.Batch.Length > 0 => BatchJobIdReused(id),
             ResultCode.NotYourKey or ResultCode.CommandRoleRequired => ApiErrors.Of(result.Code, job.Unique.Key),
             _ => faults.Of(result.Code, id, RequestDefaults.Queue(job.Queue)),
@@ -232,10 +240,10 @@ internal sealed partial class JobEndpoint
             Existing = result.Code == ResultCode.ReturnedExisting,
             State = (JobState)result.State,
             RetrySafe = job.Id.Length > 0,
-            DueAt = Times.FromUnixMs(epochUnixMs + (known.Seq > 0 ? known.DueMs : result.DueMs)),
+            DueAt = Times.FromUnixMs(epochUnixMs + (known?.DueMs ?? result.DueMs)),
             Revision = applied.Index,
         };
     }
 
-    private readonly record struct KnownJob(JobRecord Record, bool IsForeign);
+    private sealed record KnownJob(string Id, long DueMs);
 }

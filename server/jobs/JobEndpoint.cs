@@ -14,6 +14,9 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     private readonly JobPages _pages = new(node);
     private readonly JobAuthorizer _guard = new(node);
 
+    // Runs the steps that can take far more time or memory than the size of their request suggests.
+    private readonly FairLimiter _expensive = new(callsMax: 2);
+
     public override Task<SubmitJobResponse> SubmitJob(SubmitJobRequest request, ServerCallContext context) =>
         SubmitAsync(request, Caller.Of(context), context.CancellationToken);
 
@@ -27,7 +30,8 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
             if (request.WithChain)
             {
                 var messages = new JobMapper(await node.EpochUnixMsAsync(context.CancellationToken), job.Namespace);
-                job.Chain = await new ChainReader(node, _lookup, messages).ReadAsync(request.Id);
+                job.Chain = await RunExpensiveAsync(
+                    context, () => new ChainReader(node, _lookup, messages).ReadAsync(request.Id));
             }
 
             return job;
@@ -41,6 +45,9 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
 
     public override Task<CancelJobsResponse> CancelJobs(CancelJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => CancelAsync(request, context));
+
+    private Task<T> RunExpensiveAsync<T>(ServerCallContext context, Func<Task<T>> step) =>
+        _expensive.TakeAsync(CallerHeaders.ClientOf(context.GetHttpContext()), step, context.CancellationToken);
 
     private async Task<Job> GetAsync(GetJobRequest request, ServerCallContext context)
     {

@@ -115,7 +115,7 @@ internal static class ApiErrors
     public static ApiError TooManyWaiters(string client, long waiters) => new(
         StatusCode.ResourceExhausted, ErrorReason.Overloaded,
         $"Client {client} has reached the limit of {waiters} waits and watches, or all clients together have reached "
-        + $"{4 * waiters}. Wait for a batch instead of its jobs, or raise --max-waiters on all nodes.");
+        + $"{4 * waiters}. Wait for a batch instead of its jobs, or raise --max-waiters and memory on all nodes.");
 
     public static ApiError TooMuchHeld(string client, long bytes) => new(
         StatusCode.ResourceExhausted, ErrorReason.Overloaded,

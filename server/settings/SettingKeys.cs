@@ -169,7 +169,8 @@ internal static class SettingKeys
 
     /// <summary>
     /// One API token name, or one address without authentication, may use a quarter. The leader counts the waiters of
-    /// all nodes. Further waiters are rejected with OVERLOADED. Range: 4 to 1,000,000.
+    /// all nodes. Further waiters are rejected with OVERLOADED. Below 4 GiB of memory, the limit is at most 12,500 per
+    /// GiB. Range: 4 to 1,000,000.
     /// </summary>
     public const string MaxWaiters = "max-waiters";
 

@@ -35,6 +35,11 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
     // Unauthenticated clients have a separate quota, so they cannot starve authenticated callers.
     private readonly PerClientQuota _heldByUnauthenticated = new(budget.Scale(HeldBytesMax) / 2);
 
+    /// <summary>
+    /// The time that a client has to read a response. Over its quota it has less, so that a fast reader still succeeds.
+    /// </summary>
+    public static TimeSpan SendTimeout(bool fitsQuota) => fitsQuota ? Timeout : ShortTimeout;
+
     public async Task CheckAsync(HttpContext context, RequestDelegate next)
     {
         var (listener, kind) = RequestClass.Of(context);
@@ -202,12 +207,8 @@ internal sealed class RequestMemoryGuard(Replica node, Authenticator authenticat
             return;
         }
 
-        // If the client is over its quota, shorten the timeout instead of aborting, so that a fast reader still gets
-        // its response.
-        var timeout = held.TryHold(_held, CallerHeaders.ClientOf(context), answer.UnflushedBytes)
-            ? Timeout
-            : ShortTimeout;
-        using var limit = new CancellationTokenSource(timeout, node.Time);
+        var fits = held.TryHold(_held, CallerHeaders.ClientOf(context), answer.UnflushedBytes);
+        using var limit = new CancellationTokenSource(SendTimeout(fits), node.Time);
         await answer.FlushAsync(limit.Token);
     }
 }

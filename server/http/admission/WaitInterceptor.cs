@@ -4,6 +4,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
+using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Workers;
 using Sched.V1;
@@ -12,10 +13,17 @@ namespace Sched.Server.Http;
 
 /// <summary>
 /// Admits long polls and watch streams: limits their number, resumes them after a leader change, and ends them when the
-/// node stops or the caller's API token is revoked. A forwarded wait is admitted on both nodes.
+/// node stops or the caller's API token is revoked. A forwarded wait is admitted on both nodes. A wait with a padded
+/// request or a large unread update counts as several.
 /// </summary>
 internal sealed class WaitInterceptor : Interceptor
 {
+    // The memory that an ordinary wait holds.
+    private const int WaitBytes = RequestMemoryGuard.SmallBytes;
+
+    // The waits that fit into a quarter of the memory of a node with full-size buffers.
+    private const int FullSizeWaits = 50_000;
+
     // Longer than an election. After that this node may be cut off, and the client should try another node.
     private static readonly TimeSpan OutageMax = TimeSpan.FromSeconds(3);
 
@@ -31,10 +39,11 @@ internal sealed class WaitInterceptor : Interceptor
     private readonly Lock _openLock = new();
     private readonly HashSet<WaitScope> _open = [];
 
-    public WaitInterceptor(LocalNode node, NodeStatus status, OpenStreams streams)
+    public WaitInterceptor(LocalNode node, NodeStatus status, OpenStreams streams, MemoryBudget budget)
     {
         (_time, _status, _streams) = (node.Time, status, streams);
-        _quota = new PerClientQuota(node.Settings.MaxWaiters);
+        var fitting = budget.Scale(FullSizeWaits) is < FullSizeWaits and var fewer ? fewer : long.MaxValue;
+        _quota = new PerClientQuota(Math.Min(node.Settings.MaxWaiters, fitting));
         status.StopBegan += EndAll;
     }
 
@@ -43,7 +52,7 @@ internal sealed class WaitInterceptor : Interceptor
     public override Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation) =>
         ((request as GetJobRequest)?.Wait ?? (request as GetBatchRequest)?.Wait) is { } wait
-            ? PollAsync(wait, context, () => continuation(request, context))
+            ? PollAsync((IMessage)request, wait, context, () => continuation(request, context))
             : continuation(request, context);
 
     public override Task ServerStreamingServerHandler<TRequest, TResponse>(
@@ -52,17 +61,18 @@ internal sealed class WaitInterceptor : Interceptor
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation) =>
         IsWatch(request)
-            ? WatchAsync(responseStream, context, stream => continuation(request, stream, context))
+            ? WatchAsync((IMessage)request, responseStream, context, stream => continuation(request, stream, context))
             : continuation(request, responseStream, context);
 
+    /// <param name="request">The request's message.</param>
     /// <param name="wait">The request's field, which is set to the remaining time for each attempt.</param>
     /// <param name="context">The request.</param>
     /// <param name="serve">Makes one attempt.</param>
-    private async Task<T> PollAsync<T>(Duration wait, ServerCallContext context, Func<Task<T>> serve)
+    private async Task<T> PollAsync<T>(IMessage request, Duration wait, ServerCallContext context, Func<Task<T>> serve)
     {
         var (total, startedAt) = (WaitScope.DurationOf(wait), _time.GetTimestamp());
         T response = default!;
-        await AdmitAsync(context, async () =>
+        await AdmitAsync(request, context, async () =>
         {
             var leftMs = Math.Ceiling((total - _time.GetElapsedTime(startedAt)).TotalMilliseconds);
             var left = Times.ToDuration((long)Math.Max(0, leftMs));
@@ -73,34 +83,53 @@ internal sealed class WaitInterceptor : Interceptor
     }
 
     private Task WatchAsync<T>(
-        IServerStreamWriter<T> responses, ServerCallContext context, Func<IServerStreamWriter<T>, Task> serve)
+        IMessage request, IServerStreamWriter<T> responses, ServerCallContext context,
+        Func<IServerStreamWriter<T>, Task> serve)
     {
         // The leader may fail between the final update and the end of its stream. That update must not be repeated.
         var isComplete = false;
-        return AdmitAsync(context, () => isComplete ? Task.CompletedTask : serve(new MessageStream<T>(WriteAsync)));
+        return AdmitAsync(
+            request, context, () => isComplete ? Task.CompletedTask : serve(new MessageStream<T>(WriteAsync)));
 
-        async Task WriteAsync(IMessage update)
+        Task WriteAsync(IMessage update)
         {
             isComplete = WaitLoop.IsFinal(update);
             var writing = responses.WriteAsync((T)update);
-
-            // A client that does not read cannot receive an error either.
-            using var blocked = writing.IsCompleted
-                ? default
-                : WaitScope.TokenOf(context).Register(() => Streams.Abort(context));
-            await writing;
+            return writing.IsCompleted ? writing : FinishWriteAsync(writing, update.CalculateSize(), context);
         }
     }
 
-    private async Task AdmitAsync(ServerCallContext context, Func<Task> attempt)
+    // A client that does not read cannot receive an error either, so its stream is aborted.
+    private async Task FinishWriteAsync(Task writing, int updateBytes, ServerCallContext context)
     {
-        var client = CallerHeaders.ClientOf(context.GetHttpContext());
+        // The node holds the update's objects and their encoding. In JSON, one byte can take six.
+        using var held = new MemoryReservation();
+        var fits = held.TryHold(_quota, CallerHeaders.ClientOf(context.GetHttpContext()), 8L * updateBytes / WaitBytes);
+        using var timeout = new CancellationTokenSource(RequestMemoryGuard.SendTimeout(fits), _time);
+        using var unread = timeout.Token.Register(() => Streams.Abort(context));
+        using var ended = WaitScope.TokenOf(context).Register(() => Streams.Abort(context));
+        await writing;
+    }
+
+    // A wait keeps its request's headers and unknown fields. Two bytes of the latter can be an object.
+    private static long WeightOf(IMessage request, HttpRequest http)
+    {
+        var known = request.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(request.ToByteArray());
+        var objects = (request.CalculateSize() - known.CalculateSize()) / 2L;
+        var chars = http.Headers.Sum(static header => 32L + header.Key.Length + header.Value.ToString().Length);
+        return 1 + (((objects * RequestMemoryEstimate.BytesPerObject) + (2 * sizeof(char) * chars)) / WaitBytes);
+    }
+
+    private async Task AdmitAsync(IMessage request, ServerCallContext context, Func<Task> attempt)
+    {
+        var http = context.GetHttpContext();
+        var (client, weight) = (CallerHeaders.ClientOf(http), WeightOf(request, http.Request));
         using var scope = new WaitScope(context.CancellationToken);
-        ApiErrors.ThrowIf(_quota.TryTake(client, 1) ? null : ApiErrors.TooManyWaiters(client, _quota.PerClient));
+        ApiErrors.ThrowIf(_quota.TryTake(client, weight) ? null : ApiErrors.TooManyWaiters(client, _quota.PerClient));
         try
         {
             Track(scope, isOpen: true);
-            context.GetHttpContext().Features.Set(scope);
+            http.Features.Set(scope);
             ApiErrors.ThrowIf(_status.IsStopping ? ApiErrors.Stopping() : null);
             using var revocation = _streams.Add(Caller.Of(context).Principal, () => scope.End(AuthErrors.Rejected()));
 
@@ -114,7 +143,7 @@ internal sealed class WaitInterceptor : Interceptor
         finally
         {
             Track(scope, isOpen: false);
-            _quota.Return(client, 1);
+            _quota.Return(client, weight);
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed partial class JobEndpoint
                     var lease = node.Host.Read(engine => engine.Runs.FindStarted(seq)?.Token ?? FencingToken.None);
                     _notifier.FollowProgress(run, lease);
                     var job = await ReadJobAsync(space, request.Id, context) ?? throw NoSuchJob(request.Id);
-                    job.Spec.Payload = ByteString.Empty;
+                    (job.Spec.Payload, job.Spec.OnSuccess, job.Spec.OnDead) = (ByteString.Empty, null, null);
                     return job;
                 },
                 static job => (job.State, job.Attempts, job.FencingToken, job.Cancelling, job.Prefetched, job.DueAt,

@@ -327,7 +327,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         var server = new VirtualServer(
             new ErrorInterceptor(_status, errors),
             new AccessInterceptor(authenticator, streams),
-            new WaitInterceptor(self, _status, streams),
+            new WaitInterceptor(self, _status, streams, new Server.Platform.MemoryBudget(limitBytes: 0)),
             new ForwardingInterceptor(_route, Process.Scheduler));
         var outputs = new OutputReplicator(own: null, _peers, self.Time);
         var jobs = new JobEndpoint(_replica, outputs);

@@ -101,7 +101,7 @@ public sealed class LoginTests(AuthCluster cluster) : IClassFixture<AuthCluster>
 
         var rejected = await Assert.ThrowsAsync<SchedException>(() => outsider.Admin.ListQueuesAsync(Stop));
 
-        Assert.Equal(ErrorCode.NotFound, rejected.Code);
+        Assert.Equal(ErrorCode.PermissionDenied, rejected.Code);
     }
 
     [Fact]

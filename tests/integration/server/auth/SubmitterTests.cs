@@ -1,3 +1,6 @@
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Sched.Tests.Integration.Server;
 using Sched.V1;
 using Xunit;
 
@@ -23,7 +26,85 @@ public sealed class SubmitterTests : IAsyncDisposable
         Assert.Equal(wrong, await other.SendAsync("POST /v1/jobs", Job));
         Assert.Equal("JOB_ID_REUSED", await other.ReasonAsync("POST /v1/jobs:submit", $"{{'jobs': [{Job}]}}"));
         Assert.True((bool?)(await owner.MustAsync("POST /v1/jobs", Job))["duplicate"]);
-        Assert.True((bool?)(await operate.MustAsync("POST /v1/jobs", Job))["duplicate"]);
+        Assert.Equal("JOB_ID_REUSED", await operate.ReasonAsync("POST /v1/jobs", Job));
+    }
+
+    [Fact]
+    public async Task Operators_can_retry_each_others_submissions()
+    {
+        var (one, other) = (await _node.TokenAsync("one", Role.Operate), await _node.TokenAsync("other", Role.Operate));
+        await one.MustAsync("POST /v1/jobs", "{'id': 'a', 'type': 't'}");
+
+        Assert.True((bool?)(await other.MustAsync("POST /v1/jobs", "{'id': 'a', 'type': 't'}"))["duplicate"]);
+    }
+
+    [Fact]
+    public async Task A_superseded_version_does_not_confirm_another_callers_payload()
+    {
+        var owner = await _node.TokenAsync("owner", Role.Submit);
+        var other = await _node.TokenAsync("other", Role.Submit);
+        const string Job = "{'id': 'code', 'type': 't', 'payload': '4711', "
+            + "'unique': {'key': 'k', 'on_conflict': 'LATEST', 'version': 1}}";
+        await other.MustAsync("DELETE /v1/unique-keys/k?version=9");
+        await owner.MustAsync("POST /v1/jobs", Job);
+
+        var wrong = await other.MustAsync("POST /v1/jobs", Job.Replace("4711", "0000", StringComparison.Ordinal));
+        var right = await other.MustAsync("POST /v1/jobs", Job);
+
+        Assert.Equal((true, true), ((bool?)wrong["superseded"], (bool?)right["superseded"]));
+    }
+
+    [Fact]
+    public async Task A_block_is_a_duplicate_only_for_its_owner()
+    {
+        var owner = await _node.TokenAsync("owner", Role.Submit);
+        var other = await _node.TokenAsync("other", Role.Submit);
+        const string Job = "{'id': '00000000-0000-75b1-8000-000000000000', 'type': 't'}";
+        await owner.MustAsync("POST /v1/jobs:submit", $"{{'block': {{'common': {Job}, 'lengths': [0, 0]}}}}");
+
+        Assert.True((bool?)(await owner.MustAsync("POST /v1/jobs", Job))["duplicate"]);
+        Assert.Equal("JOB_ID_REUSED", await other.ReasonAsync("POST /v1/jobs", Job));
+    }
+
+    [Fact]
+    public async Task Validation_stops_at_the_first_invalid_follow_up()
+    {
+        var caller = await _node.TokenAsync("caller", Role.Submit);
+
+        var reply = await caller.SendAsync("POST /v1/jobs", "{'type': 't', 'on_dead': {'on_dead': {'on_dead': {}}}}");
+
+        Assert.Equal("INVALID_FIELD", reply.Reason);
+        Assert.Single(JsonNode.Parse(reply.Text)!["fields"]!.AsArray());
+    }
+
+    [Fact]
+    public async Task A_request_with_many_follow_ups_has_a_result_for_each_job()
+    {
+        var caller = await _node.TokenAsync("caller", Role.Submit);
+        var jobs = Enumerable.Range(0, 30).Select(
+            static i => $"{{'id': 'j{i}', 'type': '{(i == 17 ? "" : "t")}'{FollowUps(100)}}}");
+
+        var response = await caller.MustAsync("POST /v1/jobs:submit", $"{{'jobs': [{string.Join(',', jobs)}]}}");
+
+        Assert.Equal(
+            Enumerable.Range(0, 30).Select(static i => i == 17 ? null : $"j{i}"),
+            response["results"]!.AsArray().Select(static result => (string?)result!["submitted"]?["id"]));
+    }
+
+    [Fact]
+    public async Task A_wait_with_unknown_fields_counts_by_its_memory()
+    {
+        var caller = await _node.TokenAsync("caller", Role.Submit);
+        await caller.MustAsync("POST /v1/jobs", "{'id': 'a', 'type': 't'}");
+        var plain = new GetJobRequest { Id = "a", Wait = new() };
+        var padded = GetJobRequest.Parser.ParseFrom(
+            [.. plain.ToByteArray(), 0x7A, 0x80, 0x80, 0x40, .. new byte[1 << 20]]);
+        var jobs = new JobService.JobServiceClient(_node.Node.ConnectAsAdministrator());
+        var stop = TestContext.Current.CancellationToken;
+
+        Assert.Equal("a", (await jobs.GetJobAsync(plain, cancellationToken: stop)).Spec.Id);
+        var rejection = await Rejection.OfAsync(() => jobs.GetJobAsync(padded, cancellationToken: stop).ResponseAsync);
+        Assert.Equal("OVERLOADED", rejection.Reason);
     }
 
     [Theory]
