@@ -35,7 +35,8 @@ public sealed class HostileClientTests
             Payload = ByteString.CopyFrom(new byte[2_000]),
         }));
 
-        await Task.WhenAll(A_partial_request_times_out(node), An_unread_response_times_out(node));
+        await Task.WhenAll(
+            A_partial_request_times_out(node), An_unread_response_times_out(node), An_unread_watch_times_out(node));
         await Too_many_partial_requests_are_rejected(node);
 
         Assert.Null(await node.SubmitAsync("afterwards"));
@@ -102,6 +103,23 @@ public sealed class HostileClientTests
         await client.WriteAsync(RawHttp2.Data, EndStream, 1, [0, 0, 0, 0, 3, 0x20, 0xE8, 0x07]);
 
         await client.ReadAsync(RawHttp2.Data);
+        await client.ReadAsync(RawHttp2.Reset);
+    }
+
+    private static async Task An_unread_watch_times_out(ScheddNode node)
+    {
+        using var http = JsonApi.Connect(node);
+        var api = new JsonApi(http, null);
+        await api.MustAsync("POST /v1/jobs", "{'id': 'watched', 'type': 't', 'queue': 'watched'}");
+        var lease = (await api.MustAsync("POST /v1/queues/watched:poll", "{}"))["jobs"]![0]!["lease"];
+
+        // Once it is escaped, the result exceeds the web server's buffer.
+        var result = string.Concat(Enumerable.Repeat(@"\\", 60_000));
+        await api.MustAsync($"POST /v1/leases/{lease}", $"{{'success': '{result}'}}");
+        using var client = await RawHttp2.ConnectAsync(node.Address);
+        await client.CloseWindowsAsync();
+        await client.GetAsync(1, "/v1/jobs/watched:watch");
+
         await client.ReadAsync(RawHttp2.Reset);
     }
 

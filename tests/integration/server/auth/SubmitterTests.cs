@@ -71,7 +71,9 @@ public sealed class SubmitterTests : IAsyncDisposable
     {
         var caller = await _node.TokenAsync("caller", Role.Submit);
 
-        var reply = await caller.SendAsync("POST /v1/jobs", "{'type': 't', 'on_dead': {'on_dead': {'on_dead': {}}}}");
+        var reply = await caller.SendAsync(
+            "POST /v1/jobs",
+            "{'type': 't', 'on_dead': {'type': 't', 'priority': 99, 'on_dead': {'type': 't', 'priority': 99}}}");
 
         Assert.Equal("INVALID_FIELD", reply.Reason);
         Assert.Single(JsonNode.Parse(reply.Text)!["fields"]!.AsArray());

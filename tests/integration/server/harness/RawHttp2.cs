@@ -33,6 +33,9 @@ internal sealed class RawHttp2 : IDisposable
         return raw;
     }
 
+    /// <summary>Sets the initial flow control window of streams to 0, so that the server can send no data.</summary>
+    public Task CloseWindowsAsync() => WriteAsync(Settings, 0, 0, [0, 4, 0, 0, 0, 0]);
+
     /// <summary>Sends the headers of an RPC, without a request message.</summary>
     public Task CallAsync(int stream, string method, string encoding = "identity") => WriteAsync(
         Headers, EndHeaders, stream,
