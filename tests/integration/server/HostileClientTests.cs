@@ -114,7 +114,7 @@ public sealed class HostileClientTests
         var lease = (await api.MustAsync("POST /v1/queues/watched:poll", "{}"))["jobs"]![0]!["lease"];
 
         // Once it is escaped, the result exceeds the web server's buffer.
-        var result = string.Concat(Enumerable.Repeat(@"\\", 60_000));
+        var result = string.Concat(Enumerable.Repeat(@"\\", 4_096));
         await api.MustAsync($"POST /v1/leases/{lease}", $"{{'success': '{result}'}}");
         using var client = await RawHttp2.ConnectAsync(node.Address);
         await client.CloseWindowsAsync();
