@@ -136,8 +136,8 @@ internal sealed partial class AlertEndpoint
 
     // Concurrent puts would all pass the limits on the number of channels.
     private Task<NotificationChannel> PutOneAtATimeAsync(
-        ServerCallContext context, Func<Task<NotificationChannel>> put) => node.Scheduler.RunAsync(
-            () => _puts.TakeAsync(CallerHeaders.ClientOf(context.GetHttpContext()), put, context.CancellationToken));
+        ServerCallContext context, Func<Task<NotificationChannel>> put) =>
+        node.Scheduler.RunAsync(() => _puts.TakeAsync(context, put));
 
     private static bool HasCertificate(string text)
     {

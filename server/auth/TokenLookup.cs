@@ -67,7 +67,7 @@ internal sealed class TokenLookup(Replica node)
     public bool IsExpired(Principal principal) => principal.Token.ExpiresAt is { } end && end.ToDateTimeOffset() <= Now;
 
     /// <summary>
-    /// The later of cluster time and this node's clock. Cluster time stands still in a restored cluster, and a node's
+    /// The later of cluster time and this node's clock. Cluster time is frozen in a restored cluster, and a node's
     /// clock can be set back; neither may prolong a token.
     /// </summary>
     public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(

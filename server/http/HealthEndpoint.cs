@@ -32,9 +32,9 @@ internal sealed class HealthEndpoint(
     {
         var (client, isKnown) = (CallerHeaders.ClientOf(context.GetHttpContext()), IsKnown(request.Service));
 
-        // The stream keeps its request, in which two bytes of unknown fields can take a whole object.
-        var known = new HealthCheckRequest { Service = request.Service }.CalculateSize();
-        var bytes = known + ((request.CalculateSize() - known) / 2L * RequestMemoryEstimate.BytesPerObject);
+        // The stream keeps its request.
+        var bytes = new HealthCheckRequest { Service = request.Service }.CalculateSize()
+            + RequestMemoryEstimate.OfUnknownFields(request);
         using var held = new MemoryReservation();
         ApiErrors.ThrowIf(held.TryHold(_watches, client, RequestMemoryGuard.SmallBytes + bytes)
             ? null

@@ -55,7 +55,7 @@ internal sealed partial class JobEndpoint
         var requests = new JobRequests(epoch, Caller.Of(context), space);
         var results = new SubmitResult[request.Jobs.Count];
         var (specs, positions) = await (request.Jobs.Sum(JobRequests.FollowUpsOf) > FollowUpsPerTurn
-            ? RunExpensiveAsync(context, () => ValidateAsync(request, requests, results))
+            ? _expensive.TakeAsync(context, () => ValidateAsync(request, requests, results))
             : ValidateAsync(request, requests, results));
         var restrictions = await AuthorizeBatchesAsync(
             space, request.Jobs.Select(static job => job.Batch), Caller.Of(context), context.CancellationToken);

@@ -30,7 +30,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
             if (request.WithChain)
             {
                 var messages = new JobMapper(await node.EpochUnixMsAsync(context.CancellationToken), job.Namespace);
-                job.Chain = await RunExpensiveAsync(
+                job.Chain = await _expensive.TakeAsync(
                     context, () => new ChainReader(node, _lookup, messages).ReadAsync(request.Id));
             }
 
@@ -45,9 +45,6 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
 
     public override Task<CancelJobsResponse> CancelJobs(CancelJobsRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => CancelAsync(request, context));
-
-    private Task<T> RunExpensiveAsync<T>(ServerCallContext context, Func<Task<T>> step) =>
-        _expensive.TakeAsync(CallerHeaders.ClientOf(context.GetHttpContext()), step, context.CancellationToken);
 
     private async Task<Job> GetAsync(GetJobRequest request, ServerCallContext context)
     {

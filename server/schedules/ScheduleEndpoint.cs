@@ -283,15 +283,14 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
     /// </summary>
     private Task<T> AskCalendarAsync<T>(ServerCallContext context, Func<T> question) => node.Calendar.RunAsync(
         () => _fairLimiter.TakeAsync(
-            CallerHeaders.ClientOf(context.GetHttpContext()),
+            context,
             async () =>
             {
                 // Yield so that other clients' queries can join the limiter's queue. Otherwise each query would finish
                 // synchronously and they would run in arrival order.
                 await Task.Yield();
                 return question();
-            },
-            context.CancellationToken));
+            }));
 
     /// <summary>
     /// Merges the masked fields of the request into the current schedule. The request is rejected if the schedule is

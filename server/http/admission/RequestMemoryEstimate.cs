@@ -62,6 +62,13 @@ internal static class RequestMemoryEstimate
         return Math.Max(0, bytes - (isBulk ? FreeBulkBytes : FreeBytes));
     }
 
+    /// <summary>Returns the most memory that a parsed request's unknown fields hold: an object per two bytes.</summary>
+    public static long OfUnknownFields(IMessage request)
+    {
+        var known = request.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(request.ToByteArray());
+        return (request.CalculateSize() - known.CalculateSize()) / 2L * BytesPerObject;
+    }
+
     private static MessageDescriptor JsonBodyOf(MethodDescriptor method) =>
         HttpRoute.All.FirstOrDefault(route => route.Call == method) is { Body: not ("" or "*") and var body }
             ? method.InputType.FindFieldByName(body).MessageType

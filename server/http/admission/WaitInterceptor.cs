@@ -111,13 +111,11 @@ internal sealed class WaitInterceptor : Interceptor
         await writing;
     }
 
-    // A wait keeps its request's headers and unknown fields. Two bytes of the latter can be an object.
+    // A wait keeps its request's headers and unknown fields.
     private static long WeightOf(IMessage request, HttpRequest http)
     {
-        var known = request.Descriptor.Parser.WithDiscardUnknownFields(true).ParseFrom(request.ToByteArray());
-        var objects = (request.CalculateSize() - known.CalculateSize()) / 2L;
         var chars = http.Headers.Sum(static header => 32L + header.Key.Length + header.Value.ToString().Length);
-        return 1 + (((objects * RequestMemoryEstimate.BytesPerObject) + (2 * sizeof(char) * chars)) / WaitBytes);
+        return 1 + ((RequestMemoryEstimate.OfUnknownFields(request) + (2 * sizeof(char) * chars)) / WaitBytes);
     }
 
     private async Task AdmitAsync(IMessage request, ServerCallContext context, Func<Task> attempt)

@@ -1,3 +1,5 @@
+using Grpc.Core;
+
 namespace Sched.Server.Jobs;
 
 /// <summary>
@@ -12,6 +14,10 @@ internal sealed class FairLimiter(int callsMax)
     // The waiting clients, in round-robin order.
     private readonly Queue<string> _clients = new();
     private int _running;
+
+    /// <summary>Runs a call when it is the turn of the request's client.</summary>
+    public Task<T> TakeAsync<T>(ServerCallContext context, Func<Task<T>> call) =>
+        TakeAsync(CallerHeaders.ClientOf(context.GetHttpContext()), call, context.CancellationToken);
 
     public async Task<T> TakeAsync<T>(string client, Func<Task<T>> call, CancellationToken stop)
     {

@@ -64,7 +64,7 @@ internal sealed class JobPages(Replica node)
 
     /// <summary>Runs a search once fewer than the maximum number of searches are running.</summary>
     public Task<T> TakeTurnAsync<T>(ServerCallContext context, Func<Task<T>> call) =>
-        _fairLimiter.TakeAsync(CallerHeaders.ClientOf(context.GetHttpContext()), call, context.CancellationToken);
+        _fairLimiter.TakeAsync(context, call);
 
     private async Task<ListJobsResponse> PageAsync(
         JobCondition condition, SearchCursor place, int pageSize, JobMapper messages)
