@@ -26,7 +26,7 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
         var (attacker, owner) = await CallersAsync(role);
 
         var reason = await _node.OvertakeAsync(
-            [() => owner.MustAsync("POST /v1/jobs", "{'id': 'j', 'type': 'command', 'queue': 'q', 'delay': '24h'}")],
+            () => owner.MustAsync("POST /v1/jobs", "{'id': 'j', 'type': 'command', 'queue': 'q', 'delay': '24h'}"),
             () => attacker.ReasonAsync($"POST /v1/jobs:{action}", $"{{'ids': ['j']{fields}}}"));
 
         var job = await owner.MustAsync("GET /v1/jobs/j");
@@ -43,7 +43,7 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
         var (attacker, owner) = await CallersAsync(Role.App);
 
         var reason = await _node.OvertakeAsync(
-            [() => PutAsync(owner, Command)], () => attacker.ReasonAsync(route, json));
+            () => PutAsync(owner, Command), () => attacker.ReasonAsync(route, json));
 
         Assert.Equal("SCHEDULE_NOT_FOUND", reason);
         Assert.Single((await owner.MustAsync("GET /v1/schedules:changes?name=s"))["changes"]!.AsArray());
@@ -62,7 +62,7 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
         await attacker.MustAsync("POST /v1/schedules:pause", "{'names': ['s']}");
 
         var reason = await _node.OvertakeAsync(
-            [() => PutAsync(owner, Command)], () => attacker.ReasonAsync(route, json));
+            () => PutAsync(owner, Command), () => attacker.ReasonAsync(route, json));
 
         Assert.Equal(expected, reason);
         Assert.Equal("PAUSED", (string?)(await owner.MustAsync("GET /v1/schedules/s"))["state"]);
@@ -74,7 +74,7 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
     {
         var app = await _node.TokenAsync("app", Role.App);
 
-        await _node.OvertakeAsync([() => PutAsync(app, "{'type': 'older'}")], () => PutAsync(app, Plain));
+        await _node.OvertakeAsync(() => PutAsync(app, "{'type': 'older'}"), () => PutAsync(app, Plain));
 
         Assert.Equal("plain", (string?)(await app.MustAsync("GET /v1/schedules/s"))["job"]!["type"]);
     }
@@ -85,7 +85,7 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
         var (attacker, owner) = await CallersAsync(Role.Submit);
 
         var reason = await _node.OvertakeAsync(
-            [() => owner.MustAsync("POST /v1/batches", $"{{'name': 'b', 'on_finish': {Command}}}")],
+            () => owner.MustAsync("POST /v1/batches", $"{{'name': 'b', 'on_finish': {Command}}}"),
             () => attacker.ReasonAsync("POST /v1/jobs", "{'id': '1', 'type': 't', 'batch': 'b'}"));
 
         Assert.Equal("BATCH_NOT_FOUND", reason);
@@ -100,7 +100,7 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
         await owner.MustAsync("POST /v1/schedules/s:trigger", "{'operation_id': '1'}");
 
         var reason = await _node.OvertakeAsync(
-            [() => owner.MustAsync("POST /v1/jobs", "{'id': '1', 'type': 't', 'batch': 's/trigger-1'}")],
+            () => owner.MustAsync("POST /v1/jobs", "{'id': '1', 'type': 't', 'batch': 's/trigger-1'}"),
             () => attacker.ReasonAsync("POST /v1/jobs", "{'id': '2', 'type': 't', 'batch': 's/trigger-1'}"));
 
         Assert.Equal("BATCH_NOT_FOUND", reason);
@@ -113,7 +113,7 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
         await attacker.MustAsync(PutChannel, "{'name': 'c', 'queue': 'q', 'namespaces': ['default']}");
 
         var reason = await _node.OvertakeAsync(
-            [() => admin.MustAsync(PutChannel, "{'name': 'c', 'webhook': 'https://pager.example'}")],
+            () => admin.MustAsync(PutChannel, "{'name': 'c', 'webhook': 'https://pager.example'}"),
             () => attacker.ReasonAsync("DELETE /v1/notification-channels/c"));
 
         Assert.Equal("OVERLOADED", reason);
@@ -138,7 +138,7 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
         var (attacker, admin) = await CallersAsync(Role.Admin);
 
         var (reason, _) = await _node.OvertakeAsync(
-            [() => admin.MustAsync("DELETE /v1/tokens/attacker")],
+            () => admin.MustAsync("DELETE /v1/tokens/attacker"),
             () => _node.IssueAsync(attacker, "tokens", "'name': 'spare', 'grants': {'role': 'admin'},"));
 
         Assert.Equal("TOKEN_INVALID", reason);

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Headers;
 using Grpc.Core;
 using Sched.Tests.Integration.Server;
 using Sched.V1;
@@ -82,10 +81,7 @@ public sealed class ParsingTests(AuthCluster cluster) : IClassFixture<AuthCluste
     private async Task<HttpStatusCode> PostAsync(string token, string path, string json)
     {
         using var http = new HttpClient { BaseAddress = cluster.Pages[0] };
-        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
-        using var content = new StringContent(json);
-        using var response = await http.PostAsync(new Uri(path, UriKind.Relative), content, Cancellation);
-        return response.StatusCode;
+        return (HttpStatusCode)(await new JsonApi(http, token).SendAsync($"POST {path}", json)).Status;
     }
 
     private async Task<string> CallAsync(string token, string service, string method, byte[] request)

@@ -59,9 +59,9 @@ internal sealed class SecuredNode : IAsyncDisposable
     /// <summary>
     /// Lets one request overtake another: the second is authorized before the first is applied, and applied after it.
     /// </summary>
-    /// <param name="first">Requests that each write one log entry, and must succeed.</param>
+    /// <param name="first">A request that writes one log entry, and must succeed.</param>
     /// <returns>The second request's result.</returns>
-    public async Task<T> OvertakeAsync<T>(Func<Task>[] first, Func<Task<T>> second)
+    public async Task<T> OvertakeAsync<T>(Func<Task> first, Func<Task<T>> second)
     {
         await Node.WhenIdleAsync(clockMoves: false);
         using var proposed = new SemaphoreSlim(0);
@@ -81,12 +81,8 @@ internal sealed class SecuredNode : IAsyncDisposable
             }
         };
 
-        var overtaking = new List<Task>();
-        foreach (var request in first)
-        {
-            overtaking.Add(request());
-            Assert.True(await proposed.WaitAsync(Node.WaitTimeout, Stop));
-        }
+        var overtaking = first();
+        Assert.True(await proposed.WaitAsync(Node.WaitTimeout, Stop));
 
         var overtaken = second();
         await Task.WhenAny(overtaken, proposed.WaitAsync(Stop)).WaitAsync(Node.WaitTimeout, Stop);
@@ -96,7 +92,7 @@ internal sealed class SecuredNode : IAsyncDisposable
             held.ForEach(static entry => entry.SetResult());
         }
 
-        await Task.WhenAll(overtaking);
+        await overtaking;
         return await overtaken;
     }
 
