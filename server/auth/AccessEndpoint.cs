@@ -39,7 +39,9 @@ internal sealed class AccessEndpoint(Replica node, TokenLookup lookup) : AccessS
                 Grants = { request.Grants },
                 CreatedAt = now.ToTimestamp(),
                 CreatedBy = Caller.Of(context).Text,
-                ExpiresAt = request.Lifetime is { } span ? (now + span.ToTimeSpan()).ToTimestamp() : null,
+                ExpiresAt = request.Lifetime is { } span
+                    ? now.AddMilliseconds(Times.BoundedMs(span)).ToTimestamp()
+                    : null,
                 IsCertificate = request.IsCertificate,
                 DerivedFrom = { Caller.Of(context).Principal.Lineage },
             };
