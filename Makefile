@@ -12,7 +12,7 @@ export DOTNET_ROOT ?= $(dir $(realpath $(shell command -v dotnet 2>/dev/null)))
 
 .DEFAULT_GOAL := help
 .PHONY: help build bench-smoke publish nuget dist screenshots test test-long test-all test-chaos test-upgrade test-clients \
-  test-kubernetes test-gray test-order check sim mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
+  test-kubernetes test-gray test-guarantees check sim sim-black-box mutants demo bench-tenants bench-idle-workers bench bench-checkpoints bench-footprint bench-backlog \
   bench-dashboard bench-clients test-python test-node node-client packages docs docs-reference format public-api sdk restore
 
 # Tunes the compiler's own JIT and garbage collector, which halves its CPU time. The variables are set for build commands
@@ -109,6 +109,9 @@ SEEDS ?= 200
 sim: build ## Run the simulator: SEEDS=200
 	@bin/simulator run $(SEEDS)
 
+sim-black-box: build ## Run the simulator with the black-box checker: SEEDS=200
+	@bin/simulator --black-box run $(SEEDS)
+
 MUTANTS ?=
 TRIES ?= 10
 mutants: build ## Run mutation tests: MUTANTS=all TRIES=10
@@ -121,9 +124,10 @@ test-chaos: build ## Inject crashes and disk faults, as root: MODE=long|short
 test-gray: build ## Inject gray failures: MODE=long|short
 	@$(OUTPUT)/JepsenStyle/release/jepsen-style gray --mode $(MODE)
 
-KEYS ?= 10000
-test-order: build ## Check strict order per key under kills: JOBS=100000 KEYS=10000
-	@$(OUTPUT)/JepsenStyle/release/jepsen-style order --jobs $(JOBS) --keys $(KEYS)
+SECS ?= 60
+test-guarantees: build ## Check the guarantees through every client, under faults: SECS=60 ROUNDS=3 SEED=1
+	@test -f clients/node/dist/index.js || $(MAKE) --no-print-directory node-client
+	@$(OUTPUT)/JepsenStyle/release/jepsen-style guarantees --secs $(SECS) --rounds $(ROUNDS) $(if $(SEED),--seed $(SEED))
 
 ROUNDS ?= 3
 test-upgrade: build ## Test a rolling upgrade and a rollback: ROUNDS=3

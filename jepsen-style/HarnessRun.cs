@@ -62,6 +62,14 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
     public Task<LocalCluster> StartThreeAsync(CancellationToken cancellation) =>
         StartAsync(new LocalCluster(schedd, directory), cancellation);
 
+    /// <summary>Configures each of three nodes with the given action, and starts them.</summary>
+    public Task<LocalCluster> StartThreeAsync(Action<LocalNode> prepare, CancellationToken cancellation)
+    {
+        var cluster = new LocalCluster(schedd, directory);
+        cluster.Nodes.ToList().ForEach(prepare);
+        return StartAsync(cluster, cancellation);
+    }
+
     /// <summary>Configures each of three nodes with the given action, but starts only the first node.</summary>
     public async Task<LocalCluster> StartFirstAsync(Action<LocalNode> prepare, CancellationToken cancellation)
     {

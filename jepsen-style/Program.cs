@@ -2,7 +2,7 @@ using Sched.JepsenStyle;
 using Sched.JepsenStyle.Demo;
 using Sched.JepsenStyle.Durability;
 using Sched.JepsenStyle.Gray;
-using Sched.JepsenStyle.Order;
+using Sched.JepsenStyle.Guarantees;
 using Sched.JepsenStyle.Workers;
 
 const string Usage = """
@@ -32,8 +32,9 @@ const string Usage = """
       gray [--mode short|long] [--only NAME]
           Gray failures that degrade nodes. NAME: 'clock ahead', 'clock behind', 'frozen disk', busy, crowd,
           loops. 'frozen disk' and busy need root.
-      order [--jobs 100000] [--keys 10000]
-          An ordered queue in which 1% of attempts fail, while workers and leaders are killed.
+      guarantees [--seed 1] [--secs 60] [--rounds 1] [--clients DIR] [--dotnet-driver PATH]
+          A random workload through every client and an outbox, under kills, suspensions, partitions and dropped
+          connections. Each round has a new cluster and the next seed. Requires Python, Node.js and PostgreSQL.
 
     All take --schedd PATH. Demos also take --against PATH, another build to alternate with, and --rounds N.
 
@@ -45,7 +46,7 @@ return await CommandHost.RunAsync("jepsen-style", Usage, args, static (command, 
     "demo" => DemoCommand.RunAsync(words, stop),
     "durability" => DurabilityCommand.RunAsync(words, stop),
     "gray" => GrayCommand.RunAsync(words, stop),
-    "order" => OrderCommand.RunAsync(words, stop),
+    "guarantees" => GuaranteesCommand.RunAsync(words, stop),
     WorkerProgram.Name => WorkerProgram.RunAsync(words, stop),
     _ => null,
 });

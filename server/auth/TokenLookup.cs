@@ -18,7 +18,7 @@ internal sealed class TokenLookup(Replica node)
     private int _isReading;
 
     // The cached tokens. Until they are first loaded, authentication is required and no token is valid.
-    private volatile Page _page = new(new TokenIndex([]), AreNeeded: true, ReadAt: 0);
+    private volatile Page _page = new(new TokenIndex([]), AreNeeded: true, ReadAt: 0, Term: 0);
 
     /// <summary>Whether authentication is required. This is a cluster-wide property.</summary>
     public bool AreNeeded => Look().AreNeeded;
@@ -45,6 +45,21 @@ internal sealed class TokenLookup(Replica node)
 
     /// <summary>Whether a principal is still valid. Streams check this once a second.</summary>
     public bool IsValid(Principal principal) => principal.Token.Id == 0 || Find(principal.Token.Id) is not null;
+
+    /// <summary>
+    /// Checks a principal again before the leader serves its request. The node may have authenticated the request while
+    /// it was still applying its log, before it reached a revocation.
+    /// </summary>
+    /// <exception cref="Grpc.Core.RpcException">The token was revoked.</exception>
+    public async ValueTask ConfirmAsync(Principal principal, CancellationToken token)
+    {
+        if (principal.Token.Id != 0 && !node.Runtime.IsLeading)
+        {
+            await node.Scheduler.RunAsync(() => node.Runtime.BarrierAsync(token));
+        }
+
+        ApiErrors.ThrowIf(IsValid(principal) ? null : AuthErrors.Rejected());
+    }
 
     /// <summary>Finds a token by ID. Returns null if it was revoked or has expired.</summary>
     public Principal? Find(long number)
@@ -86,7 +101,11 @@ internal sealed class TokenLookup(Replica node)
     private Page Look()
     {
         var page = _page;
-        var age = page.ReadAt > 0 ? node.Time.GetElapsedTime(page.ReadAt) : TimeSpan.MaxValue;
+
+        // Tokens that were read in an earlier term can be of any age, because the node may have been replaying its log.
+        var age = page.ReadAt > 0 && page.Term == node.Host.AppliedTerm
+            ? node.Time.GetElapsedTime(page.ReadAt)
+            : TimeSpan.MaxValue;
         if (age < LookInterval || (Interlocked.Exchange(ref _isReading, 1) == 1 && age < OldMax))
         {
             return page;
@@ -104,6 +123,7 @@ internal sealed class TokenLookup(Replica node)
 
     private Page Read()
     {
+        var term = node.Host.AppliedTerm;
         bool isBootstrapped, areNeeded;
         IReadOnlyList<Token> tokens;
         try
@@ -127,7 +147,7 @@ internal sealed class TokenLookup(Replica node)
         // Report on every read, so that a slow reader of an older table cannot have the last word.
         Report(index, areNeeded);
         return _page = new Page(
-            index, isBootstrapped ? areNeeded : node.Settings.NeedsTokens, node.Time.GetTimestamp());
+            index, isBootstrapped ? areNeeded : node.Settings.NeedsTokens, node.Time.GetTimestamp(), term);
     }
 
     private void Report(TokenIndex index, bool areNeeded)
@@ -139,5 +159,5 @@ internal sealed class TokenLookup(Replica node)
             : null);
     }
 
-    private sealed record Page(TokenIndex Index, bool AreNeeded, long ReadAt);
+    private sealed record Page(TokenIndex Index, bool AreNeeded, long ReadAt, long Term);
 }

@@ -63,6 +63,7 @@ internal sealed class ForwardedRequests(
                 authenticator.FindForwarded(context, submit.Token), CallerHeaders.Via(context, submit.Caller));
             ApiErrors.ThrowIf(MethodPermissions.Check(
                 MethodPermissions.Submitting, caller, MethodPermissions.NamespaceOf(submit.Request, caller.Principal)));
+            await tokens.ConfirmAsync(caller.Principal, context.CancellationToken);
             answer.Response = await jobs.SubmitAsync(submit.Request, caller, context.CancellationToken);
         }
         catch (Exception e)

@@ -1,10 +1,8 @@
 using System.Buffers;
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
 using Grpc.Core;
-using Sched.Sdk;
 using Sched.Server.Auth;
 using Sched.V1;
 using Sched.Wire.Api;
@@ -14,7 +12,7 @@ namespace Sched.Server.Http;
 
 /// <summary>
 /// Handles pings from external jobs, which run <c>curl https://HOST/v1/ping/SECRET</c> when they finish. The secret is
-/// an API token for one schedule's queue. A ping leases the schedule's waiting run and acks it, as a worker would.
+/// an API token for one schedule's queue.
 /// </summary>
 internal sealed class PingHandler(
     InProcessInvoker calls, TokenLookup tokens, Authenticator authenticator, TimeProvider time)
@@ -23,7 +21,6 @@ internal sealed class PingHandler(
     private const int ExitCodeMax = 255;
 
     private const int OutputBytes = Engine.Limits.ResultBytesMax;
-    private const long EarlyMs = 10_000;
 
     /// <param name="context">The request.</param>
     /// <param name="target">The path after <see cref="PingQueue.Path"/>: the secret and the job's status.</param>
@@ -41,83 +38,19 @@ internal sealed class PingHandler(
         }
 
         var ack = AckOf(what, await EndOfOutputAsync(context));
-        var id = context.Request.Query["run"].ToString();
-        var take = new PollJobsRequest
-        {
-            Namespace = grant.Namespace,
-            Queue = queue,
-
-            // The same secret and run ID always map to the same session, so the final ping finds the run that the
-            // '/start' ping leased.
-            Session = Convert.ToHexStringLower(SHA256.HashData([.. hash, .. Encoding.UTF8.GetBytes(id)]).AsSpan(0, 16)),
-            Once = id.Length > 0,
-            Worker = CallerHeaders.NameOf(context.Connection.RemoteIpAddress),
-            SessionTtl = Times.ToDuration(Engine.Limits.HoldMsMax),
-        };
-        var run = await TakeAsync(take, waitMs: 0, context)
-            ?? await ExpectAsync(take, PingQueue.ScheduleOf(queue)!, context);
-        if (run is null)
-        {
-            throw new RpcException(new Status(
-                StatusCode.Unavailable, "The schedule cannot start a run for this ping. Is its queue paused?"));
-        }
-
-        if (ack is null && run.Cancelling)
-        {
-            // A start ping arrived and the next run is due, so the previous run must have exited without a final ping.
-            await RespondAsync(run, new AckLeaseRequest { Fail = "The job never reported that it finished." }, context);
-            await TakeAsync(take, EarlyMs, context);
-        }
-        else if (ack is not null)
-        {
-            await RespondAsync(run, ack, context);
-        }
+        var address = context.Connection.RemoteIpAddress;
+        using var client = calls.Administrator("ping", address);
+        var recorder = new PingRecorder(
+            async poll => (PollJobsResponse)await calls.CallAsync(Service + "PollJobs", poll, context),
+            request => calls.CallAsync(Service + "AckLease", request, context),
+            client,
+            time);
+        var runId = context.Request.Query["run"].ToString();
+        await recorder.RecordAsync(
+            PingRecorder.PollOf(grant.Namespace, queue, hash, runId, CallerHeaders.NameOf(address)), ack,
+            context.RequestAborted);
 
         // Send no response body: cron would email it.
-    }
-
-    private async Task<LeasedJob?> TakeAsync(PollJobsRequest take, long waitMs, HttpContext context)
-    {
-        take.Wait = Times.ToDuration(waitMs);
-        return ((PollJobsResponse)await calls.CallAsync(Service + "PollJobs", take, context)).Jobs.FirstOrDefault();
-    }
-
-    private async Task RespondAsync(LeasedJob run, AckLeaseRequest ack, HttpContext context)
-    {
-        ack.Lease = run.Lease;
-        await calls.CallAsync(Service + "AckLease", ack, context);
-    }
-
-    /// <summary>
-    /// Handles a ping when no run is waiting. If a run is due shortly, waits for it, because the external job's clock
-    /// may be ahead. Otherwise treats the ping as a manual start and triggers a run.
-    /// </summary>
-    private async Task<LeasedJob?> ExpectAsync(PollJobsRequest take, string schedule, HttpContext context)
-    {
-        try
-        {
-            using var client = calls.Administrator("ping", context.Connection.RemoteIpAddress);
-            var schedules = client.InNamespace(take.Namespace).Schedules;
-            var known = await schedules.GetAsync(schedule, context.RequestAborted);
-            if (known.Request.Job.Queue != take.Queue)
-            {
-                throw AuthErrors.NoReports(schedule).ToException();
-            }
-
-            if (known.Next is not [var next, ..]
-                || next.Due - PingQueue.Early - time.GetUtcNow() > TimeSpan.FromMilliseconds(EarlyMs))
-            {
-                await schedules.TriggerAsync(schedule, cancellationToken: context.RequestAborted);
-            }
-        }
-        catch (SchedException error)
-        {
-            throw new RpcException(new Status(
-                error.Reason == ErrorReasons.ScheduleNotFound ? StatusCode.NotFound : StatusCode.Unavailable,
-                error.Message));
-        }
-
-        return await TakeAsync(take, 2 * EarlyMs, context);
     }
 
     /// <summary>

@@ -109,8 +109,8 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
     {
         for (var left = wait; left > TimeSpan.Zero && !_hasNews.Task.IsCompleted; left -= aliveEvery)
         {
-            await Task.WhenAny(
-                _hasNews.Task, Task.Delay(left < aliveEvery ? left : aliveEvery, node.Time, cancelled));
+            await _hasNews.Task.WaitAsync(left < aliveEvery ? left : aliveEvery, node.Time, cancelled).ConfigureAwait(
+                ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
             cancelled.ThrowIfCancellationRequested();
             if (!_hasNews.Task.IsCompleted)
             {

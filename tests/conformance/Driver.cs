@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
 using Sched.Hosting;
 using Sched.Sdk;
 
@@ -16,13 +17,21 @@ internal sealed record Request(int Number, string Op, string Id, string Name, st
 {
     public JobOrder[] Jobs { get; init; } = [];
 
+    public JsonElement[] Specs { get; init; } = [];
+
+    public OutboxStep[] Steps { get; init; } = [];
+
+    public bool Commits { get; init; }
+
+    public bool Force { get; init; }
+
     public int Callers { get; init; }
 
     public int JobsPerCaller { get; init; }
 }
 
 /// <summary>Translates requests into calls of the client.</summary>
-internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates)
+internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, IServiceProvider services)
 {
     public const string Client = "dotnet";
 
@@ -30,6 +39,8 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates)
     private static readonly object Empty = new();
 
     private readonly ConcurrentDictionary<string, JobHandle<Reply>> _handles = new();
+
+    private Database Database => services.GetRequiredService<Database>();
 
     public void Serve()
     {
@@ -80,6 +91,10 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates)
         "open" => new { Opened = gates[request.Name].TrySetResult() },
         "load" => await DoneAsync(Task.WhenAll(
             Enumerable.Range(0, request.Callers).Select(_ => SubmitInTurnAsync(request.JobsPerCaller)))),
+        "submitSpecs" => await SubmitSpecsAsync(request.Specs),
+        "cancelById" => await DoneAsync(client.CancelAsync(request.Id, request.Force)),
+        "transact" => await DoneAsync(Database.TransactAsync(request.Steps, request.Commits)),
+        "countOutbox" => new { Rows = await Database.CountOutboxAsync() },
         _ => throw new ArgumentException($"Unknown operation '{request.Op}'.", nameof(request)),
     };
 
@@ -96,6 +111,12 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates)
         var results = await client.SubmitManyAsync(
             [.. orders.Select(order => Apply(order, jobs.JobFor(MessageOf(order))))]);
         return new { Results = results.Select(static result => result.Error?.Reason ?? result.Id) };
+    }
+
+    private async Task<object> SubmitSpecsAsync(JsonElement[] specs)
+    {
+        var results = await client.SubmitManyAsync([.. specs.Select(static spec => JobRequest.FromJson(spec.GetRawText()))]);
+        return new { Results = results.Select(static each => each.Error?.Reason ?? (each.Job!.IsDuplicate ? "duplicate" : "new")) };
     }
 
     private async Task<object> SetAsync(string key, JobOrder order) =>

@@ -2,6 +2,7 @@
 using System.Diagnostics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Npgsql;
 using Sched.Hosting;
 using Sched.Sdk;
 using Sched.Tests.ConformanceDriver;
@@ -14,7 +15,8 @@ using var listener = new ActivityListener
 };
 ActivitySource.AddActivityListener(listener);
 
-var catalog = new JobCatalog()
+var (database, workerName) = args is [var connection, "--workload", var name] ? (connection, name) : (null, "");
+var catalog = database is not null ? new JobCatalog().Add<ScriptedHandler, Scripted>() : new JobCatalog()
     .Add<Handlers, Add, Reply>()
     .Add<Handlers, Twice, Reply>()
     .Add<Handlers, Hold, Reply>()
@@ -22,7 +24,8 @@ var catalog = new JobCatalog()
     .Add<Handlers, Flaky, Reply>()
     .Add<Tick>();
 var builder = Host.CreateEmptyApplicationBuilder(new());
-builder.Services.AddSingleton<Gates>().AddSingleton<Driver>();
+builder.Services.AddSingleton<Gates>().AddSingleton<Driver>().AddSingleton<Database>()
+    .AddSingleton(_ => NpgsqlDataSource.Create(database!));
 builder.AddSched(catalog, sched =>
 {
     sched.Endpoints = Environment.GetEnvironmentVariable("SCHED_ENDPOINTS")!.Split(',');
@@ -32,6 +35,18 @@ builder.AddSched(catalog, sched =>
     sched.Slots = 2;
     sched.RunWorker = hasWorker;
     sched.Worker = static options => options with { RunGrace = TimeSpan.FromMilliseconds(500) };
+    if (database is not null)
+    {
+        sched.Slots = 4;
+        sched.Outbox = _ => new NpgsqlConnection(database);
+        sched.Client = static options => options with { MaxJobsPerRequest = 3 };
+        sched.Worker = options => options with
+        {
+            Name = workerName,
+            Queues = ["plain", "block", "continue", "outbox"],
+            Observer = new ScriptedHandler(),
+        };
+    }
 });
 
 var host = builder.Build();

@@ -1,11 +1,12 @@
 // The conformance driver of the Node.js client. DESIGN.md describes the protocol.
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
 import { context, propagation, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { BasicTracerProvider } from "@opentelemetry/sdk-trace-base";
-import { Fail, JobFailedError, Sched, SchedError, SubmitManyError } from "schedclient";
+import { Fail, JobFailedError, Sched, SchedError, Snooze, SubmitManyError } from "schedclient";
 
 const CLIENT = "node";
 const TUNING = { retry: { maxAttempts: 4, delays: ["5s", "1m"] }, runTimeout: "2m" };
@@ -54,6 +55,14 @@ const definitions = {
     if (job.attempt <= failures) throw new (permanent ? Fail : Error)(`boom-${job.attempt}`);
     return reply;
   }),
+  scripted: sched.job("scripted", { queue }, async ({ steps }, job) => {
+    const { outcome, ms } = steps[Number(job.fencingToken % 101n) % steps.length];
+    console.log(`start ${job.fencingToken} ${Date.now()} ${job.attempt} ${job.queue} ${job.id}`);
+    await setTimeout(ms);
+    console.log(`end ${job.fencingToken} ${Date.now()} ${outcome}`);
+    const error = { Fail: new Fail("Never."), Snooze: new Snooze("1s"), Retry: new Error("Not now.") }[outcome];
+    if (error) throw error;
+  }),
   tuned: sched.job("tuned", { queue: "tuned", ...TUNING }),
 };
 sched
@@ -71,6 +80,25 @@ function submitMany(jobs, shared = {}) {
   return definitions[jobs[0].type].submitMany(payloads, (_, index) => ({ ...optionsOf(jobs[index]), ...shared }));
 }
 
+const camelCase = (object, convert = (value) => value) =>
+  Object.fromEntries(
+    Object.entries(object).map(([name, value]) => [
+      name.replace(/_(.)/g, (_, letter) => letter.toUpperCase()),
+      convert(value, name),
+    ]),
+  );
+
+// Converts a job in the JSON of the HTTP API.
+function optionsOfSpec({ type, payload, ...spec }) {
+  return camelCase(spec, (value, name) => {
+    if (name.startsWith("on_")) return definitions[value.type].followUp(value.payload, optionsOfSpec(value));
+    return name === "retry" || name === "unique" ? camelCase(value) : value;
+  });
+}
+
+const resultsOf = (submitting) =>
+  submitting.catch((error) => (error instanceof SubmitManyError ? error.results : Promise.reject(error)));
+
 async function submitInTurn(count) {
   for (let a = 0; a < count; a++) await definitions.add.submit({ a, b: 1 });
 }
@@ -83,11 +111,15 @@ const operations = {
       return { id: handle.id, duplicate: handle.duplicate, trace: traceId() };
     }),
   async submitMany({ jobs }) {
-    const results = await submitMany(jobs).catch((error) =>
-      error instanceof SubmitManyError ? error.results : Promise.reject(error),
-    );
+    const results = await resultsOf(submitMany(jobs));
     return { results: results.map((each) => each.reason ?? each.id) };
   },
+  async submitSpecs({ specs }) {
+    const payloads = specs.map((spec) => spec.payload);
+    const results = await resultsOf(definitions.scripted.submitMany(payloads, (_, i) => optionsOfSpec(specs[i])));
+    return { results: results.map((each) => each.reason ?? (each.duplicate ? "duplicate" : "new")) };
+  },
+  cancelById: async ({ id, force }) => (await sched.handle(id)).cancel({ force }),
   set: ({ name, job }) => definitions[job.type].set(name, job.payload, optionsOf(job)),
   result: ({ id }) => handles.get(id).result(),
   wait: async ({ id }) => describe(await handles.get(id).wait()),
@@ -130,7 +162,9 @@ createInterface({ input: process.stdin })
   })
   .on("close", () => process.exit(1));
 
-if (process.argv[2] !== "--submit-only") {
+if (process.argv[2] === "--workload") {
+  await sched.runWorker({ queues: ["plain", "block", "continue"] });
+} else if (process.argv[2] !== "--submit-only") {
   trace.setGlobalTracerProvider(new BasicTracerProvider());
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
   propagation.setGlobalPropagator(new W3CTraceContextPropagator());

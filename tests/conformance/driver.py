@@ -6,6 +6,7 @@ import os
 import signal
 import sys
 import threading
+import time
 import traceback
 from collections import defaultdict
 from dataclasses import asdict, dataclass
@@ -13,9 +14,10 @@ from dataclasses import asdict, dataclass
 from opentelemetry import trace
 from opentelemetry.sdk.trace import TracerProvider
 
-from schedclient import AsyncSched, Fail, JobFailedError, SchedError, SubmitManyError, current_job
+from schedclient import AsyncSched, Fail, JobFailedError, SchedError, Snooze, SubmitManyError, current_job
 
 CLIENT = "python"
+KINDS = {False: "new", True: "duplicate"}
 TUNING = {"retry": {"max_attempts": 4, "delays": ["5s", "1m"]}, "run_timeout": "2m"}
 
 sched = AsyncSched(namespace="conformance", name=CLIENT, timeout=60)
@@ -91,6 +93,17 @@ def tick() -> Reply:
     return begin(0)
 
 
+@sched.job(queue=CLIENT)
+def scripted(steps: list[dict]) -> None:
+    job = current_job()
+    step = steps[job.fencing_token % 101 % len(steps)]
+    write(f"start {job.fencing_token} {time.time() * 1000} {job.attempt} {job.queue} {job.id}")
+    time.sleep(step["ms"] / 1000)
+    write(f"end {job.fencing_token} {time.time() * 1000} {step['outcome']}")
+    if step["outcome"] != "Success":
+        raise {"Fail": Fail("Never."), "Snooze": Snooze("1s"), "Retry": RuntimeError("Not now.")}[step["outcome"]]
+
+
 sched.schedule("python-tick", tick.prepare(), cron="0 4 1 1 *", time_zone="Europe/Berlin")
 DEFINITIONS = {each.type: each for each in (add, twice, hold, hang, flaky, tuned)}
 
@@ -122,6 +135,18 @@ async def submit_many(jobs):
     except SubmitManyError as error:
         results = error.results
     return {"results": [each.reason if isinstance(each, SchedError) else each.id for each in results]}
+
+
+def prepare_spec(spec):
+    return sched.prepare(**{name: prepare_spec(each) if name.startswith("on_") else each for name, each in spec.items()})
+
+
+async def submit_specs(specs):
+    try:
+        results = await sched.submit_many(map(prepare_spec, specs))
+    except SubmitManyError as error:
+        results = error.results
+    return {"results": [each.reason if isinstance(each, SchedError) else KINDS[each.duplicate] for each in results]}
 
 
 async def watch(id):
@@ -167,6 +192,10 @@ async def run(request):
             thread_gates[name].set()
         case {"op": "load", "callers": callers, "jobsPerCaller": count}:
             await asyncio.gather(*(submit_in_turn(count) for _ in range(callers)))
+        case {"op": "submitSpecs", "specs": specs}:
+            return await submit_specs(specs)
+        case {"op": "cancelById", "id": id, "force": force}:
+            await sched.handle(id).cancel(force=force)
         case _:
             raise ValueError(f"Unknown request {request}.")
     return {}
@@ -185,7 +214,7 @@ async def respond(request):
 
 
 async def serve():
-    reader = asyncio.StreamReader()
+    reader = asyncio.StreamReader(limit=1 << 24)
     await asyncio.get_running_loop().connect_read_pipe(lambda: asyncio.StreamReaderProtocol(reader), sys.stdin)
     async with asyncio.TaskGroup() as tasks:
         async for line in reader:
@@ -197,6 +226,8 @@ async def main():
     serving = asyncio.create_task(serve())
     if sys.argv[1:] == ["--submit-only"]:
         await serving
+    if "--workload" in sys.argv:
+        await sched.worker(queues=["plain", "block", "continue"]).run()
     trace.set_tracer_provider(TracerProvider())
 
     # The worker replaces the signal handler, but the event loop still learns of the signal from its wakeup descriptor.

@@ -11,6 +11,7 @@ internal sealed class Relay : IDisposable
     private const int BufferBytes = 32 << 10;
 
     private static readonly TimeProvider Time = TimeProvider.System;
+    private static readonly TimeSpan BlockedInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly TcpListener _listener;
     private readonly CancellationTokenSource _stopping = new();
@@ -42,6 +43,9 @@ internal sealed class Relay : IDisposable
 
     /// <summary>How long a chunk is delayed.</summary>
     public TimeSpan Lateness { get; set; }
+
+    /// <summary>Whether to hold back the traffic of the connection from this source port, like a partition.</summary>
+    public Func<int, bool> IsBlocked { get; init; } = static _ => false;
 
     /// <summary>How many of the next connections are accepted but never get a response.</summary>
     public int SilentConnections
@@ -81,7 +85,7 @@ internal sealed class Relay : IDisposable
         using var from = client;
         using var to = new TcpClient { NoDelay = true, SendBufferSize = BufferBytes };
         from.NoDelay = true;
-        var cut = _cut.Task;
+        var (cut, port) = (_cut.Task, ((IPEndPoint)from.Client.RemoteEndPoint!).Port);
         if (SilentConnections > 0 && Interlocked.Decrement(ref _silentConnections) >= 0)
         {
             await cut;
@@ -93,8 +97,8 @@ internal sealed class Relay : IDisposable
             await to.ConnectAsync(Node, _stopping.Token);
             await Task.WhenAny(
                 cut,
-                CopyAsync(from.GetStream(), to.GetStream(), isToNode: true),
-                CopyAsync(to.GetStream(), from.GetStream(), isToNode: false));
+                CopyAsync(from.GetStream(), to.GetStream(), port, isToNode: true),
+                CopyAsync(to.GetStream(), from.GetStream(), port, isToNode: false));
 
             // The node sees a graceful close, possibly in the middle of a message.
             to.Client.Shutdown(SocketShutdown.Send);
@@ -105,11 +109,16 @@ internal sealed class Relay : IDisposable
         }
     }
 
-    private async Task CopyAsync(NetworkStream from, NetworkStream to, bool isToNode)
+    private async Task CopyAsync(NetworkStream from, NetworkStream to, int port, bool isToNode)
     {
         var buffer = new byte[BufferBytes];
         while (await from.ReadAsync(buffer, _stopping.Token) is > 0 and var read)
         {
+            while (IsBlocked(port))
+            {
+                await Task.Delay(BlockedInterval, Time, _stopping.Token);
+            }
+
             if (isToNode && BytesPerSecond > 0)
             {
                 await PassAsync(read);

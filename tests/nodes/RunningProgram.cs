@@ -51,12 +51,13 @@ internal sealed partial class RunningProgram : IDisposable
         params IEnumerable<(string Name, string? Value)> environment)
         : this(Captured(program, arguments, endpoints, directory, environment)) => _process.StandardInput.Close();
 
-    private RunningProgram(ProcessStartInfo start)
+    private RunningProgram(ProcessStartInfo start, Action<string?>? takeLine = null)
     {
         _process = Process.Start(start)!;
         if (start.RedirectStandardOutput)
         {
-            _process.OutputDataReceived += (_, line) => Hear(_said, line.Data);
+            takeLine ??= line => Hear(_said, line);
+            _process.OutputDataReceived += (_, line) => takeLine(line.Data);
             _process.ErrorDataReceived += (_, line) => Hear(_hasWarned, line.Data);
             _process.BeginOutputReadLine();
             _process.BeginErrorReadLine();
@@ -95,6 +96,32 @@ internal sealed partial class RunningProgram : IDisposable
     public static RunningProgram WithInput(
         string program, IEnumerable<string> arguments, string endpoints, string directory) =>
         new(Captured(program, arguments, endpoints, directory, []));
+
+    /// <summary>Like <see cref="WithInput"/>, but passes on each line of standard output instead of keeping it.</summary>
+    public static RunningProgram WithLines(
+        string program, IEnumerable<string> arguments, string endpoints, string directory, Action<string> takeLine) =>
+        new(Captured(program, arguments, endpoints, directory, []), line => takeLine(line ?? ""));
+
+    /// <summary>The IDs of a process and of its children.</summary>
+    public static int[] TreeOf(int process)
+    {
+        return [process, .. Directory.GetDirectories("/proc").Select(IdIfChild).OfType<int>()];
+
+        // The parent's ID is the second field after the command, which is in parentheses.
+        int? IdIfChild(string directory)
+        {
+            try
+            {
+                return int.TryParse(Path.GetFileName(directory), out var id)
+                    && File.ReadAllText($"{directory}/stat").Split(')')[^1].Split(' ')[2] == $"{process}" ? id : null;
+            }
+            catch (IOException)
+            {
+                // The process has exited.
+                return null;
+            }
+        }
+    }
 
     public void WriteLine(string line)
     {
@@ -188,6 +215,9 @@ internal sealed partial class RunningProgram : IDisposable
             _ = Send(Id, (int)signal);
         }
     }
+
+    /// <summary>Sends a signal to the process and its children, as when their machine is suspended.</summary>
+    public void SignalTree(UnixSignal signal) => Array.ForEach(HasExited ? [] : TreeOf(Id), id => Send(id, (int)signal));
 
     /// <summary>Sends SIGKILL and waits for exit.</summary>
     public void Kill()

@@ -27,8 +27,10 @@ internal sealed record CampaignResult(
 }
 
 /// <summary>Runs many seeds: one range in this process, or one range in each of several processes.</summary>
-internal sealed class Campaign(TextWriter output, string failuresDirectory)
+internal sealed class Campaign(TextWriter output, string failuresDirectory, bool isBlackBox = false)
 {
+    public const string BlackBoxFlag = "--black-box";
+
     private static readonly (string Name, string Value)[] Settings =
     [
         // A seed allocates 100 MB (600 MB with a spike of jobs), none of which outlives it. These settings defer
@@ -70,14 +72,14 @@ internal sealed class Campaign(TextWriter output, string failuresDirectory)
         for (var seed = first; seed < first + (ulong)count; seed++)
         {
             GC.Collect(generation: 0);
-            var plan = Case.Of(seed);
+            var plan = isBlackBox ? Case.BlackBoxOf(seed) : Case.Of(seed);
             var report = Simulation.Run(plan);
             if (isVerbose || !report.IsGreen)
             {
                 output.WriteLine(report);
             }
 
-            if (!report.IsGreen)
+            if (!report.IsGreen && !isBlackBox)
             {
                 Directory.CreateDirectory(failuresDirectory);
                 plan.Write(Path.Combine(failuresDirectory, $"seed-{seed}.json"));
@@ -114,7 +116,7 @@ internal sealed class Campaign(TextWriter output, string failuresDirectory)
     public bool IsConclusive(CampaignResult campaignResult)
     {
         var isConclusive = true;
-        foreach (var (name, of, perHundred) in Counts.Minima)
+        foreach (var (name, of, perHundred) in isBlackBox ? [] : Counts.Minima)
         {
             var (seen, expected) = (of(campaignResult.Counts), perHundred * campaignResult.Seeds / 100);
             isConclusive &= seen >= expected || campaignResult.Seeds < 100;
@@ -124,11 +126,11 @@ internal sealed class Campaign(TextWriter output, string failuresDirectory)
         return isConclusive;
     }
 
-    private static Process Start(ulong first, int count)
+    private Process Start(ulong first, int count)
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!)
+        string[] range = ["part", first.ToString(CultureInfo.InvariantCulture), $"{count}"];
+        var start = new ProcessStartInfo(Environment.ProcessPath!, isBlackBox ? [BlackBoxFlag, .. range] : range)
         {
-            ArgumentList = { "part", first.ToString(CultureInfo.InvariantCulture), $"{count}" },
             RedirectStandardOutput = true,
         };
         foreach (var (name, value) in Settings.Concat(count < SeedsOfLongMin ? SettingsOfShort : SettingsOfLong))

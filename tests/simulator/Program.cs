@@ -18,18 +18,25 @@ internal static class Program
         simulator check HISTORY          check a recorded history
         simulator entries COUNT [DROP]   model clusters with unappliable entries; DROP disables one condition
         simulator entry SEED [DROP]      run one such cluster and print every event
+
+        With --black-box as the first argument, seeds run the black-box workload and checker.
         """;
 
     private const string Failures = "artifacts/sim";
 
     public static int Main(string[] arguments)
     {
+        var isBlackBox = arguments is [Campaign.BlackBoxFlag, ..];
+        arguments = arguments[(isBlackBox ? 1 : 0)..];
+        var campaign = new Campaign(Console.Out, Failures, isBlackBox);
+        Case Read(string what) =>
+            File.Exists(what) ? Case.Read(what) : isBlackBox ? Case.BlackBoxOf(Seed(what)) : Case.Of(Seed(what));
         switch (arguments)
         {
             case ["run", var count, .. var rest]:
-                return Run(Number(count), rest.Length > 0 ? Seed(rest[0]) : 1);
+                return Run(campaign, Number(count), rest.Length > 0 ? Seed(rest[0]) : 1);
             case ["range" or "part", var first, var count]:
-                return Range(Seed(first), Number(count), isVerbose: arguments[0] == "range");
+                return Range(campaign, Seed(first), Number(count), isVerbose: arguments[0] == "range");
             case ["watch", var what]:
                 return Watch(Read(what));
             case ["shrink", var what, var path]:
@@ -50,9 +57,8 @@ internal static class Program
         }
     }
 
-    private static int Run(int count, ulong first)
+    private static int Run(Campaign campaign, int count, ulong first)
     {
-        var campaign = new Campaign(Console.Out, Failures);
         var result = campaign.RunParallel(first, count);
         var isConclusive = campaign.IsConclusive(result);
         if (!isConclusive)
@@ -64,9 +70,9 @@ internal static class Program
         return result.Failed > 0 || !isConclusive ? 1 : 0;
     }
 
-    private static int Range(ulong first, int count, bool isVerbose)
+    private static int Range(Campaign campaign, ulong first, int count, bool isVerbose)
     {
-        var result = new Campaign(Console.Out, Failures).Run(first, count, isVerbose);
+        var result = campaign.Run(first, count, isVerbose);
         Console.WriteLine(JsonSerializer.Serialize(result, CampaignResult.Format));
         return result.Failed > 0 ? 1 : 0;
     }
@@ -130,8 +136,6 @@ internal static class Program
 
     private static Condition Dropped(string[] rest) =>
         rest is [var name] ? Enum.Parse<Condition>(name) : Condition.None;
-
-    private static Case Read(string what) => File.Exists(what) ? Case.Read(what) : Case.Of(Seed(what));
 
     private static ulong Seed(string text) => ulong.Parse(text, CultureInfo.InvariantCulture);
 

@@ -16,6 +16,9 @@ internal sealed partial class World
 
         Tell($"fault {fault}");
         Counts.Faults++;
+        _history?.AddFault(
+            $"{fault}", TimeSpan.FromMilliseconds(fault.ForMs),
+            TimeSpan.FromMilliseconds(fault.Kind == FaultKind.StepClocks ? fault.Amount : 0));
         switch (fault.Kind)
         {
             case FaultKind.CrashWorker or FaultKind.PauseWorker or FaultKind.UnplugWorker or FaultKind.StopWorker
@@ -35,7 +38,7 @@ internal sealed partial class World
                 StepClocks(fault);
                 break;
             case FaultKind.Sleep:
-                Sleep(fault);
+                Sleep(fault.Amount * Timeline.Millisecond);
                 break;
             case FaultKind.CutPower:
                 for (var number = 1; number <= Options.AllNodes; number++)
@@ -50,11 +53,10 @@ internal sealed partial class World
         }
     }
 
-    private void Sleep(Fault fault)
+    private void Sleep(long ticks)
     {
         Process[] awake = [.. _processes.Where(static process => process is { IsAlive: true, IsPaused: false })];
         Array.ForEach(awake, static process => process.Pause());
-        var ticks = fault.Amount * Timeline.Millisecond;
         Timeline.Sleep(ticks);
         Saw(new MachinesSlept(Timeline.Now, ticks));
         Array.ForEach(awake, static process => process.Resume());
@@ -264,6 +266,7 @@ internal sealed partial class World
     {
         Tell("healed");
         _isHealed = true;
+        _history?.AddFault("A minority of the nodes may be stopped.", TimeSpan.Zero);
         Network.HealAll();
         Raft.HealAll();
         Raft.Calm();

@@ -7,7 +7,7 @@ namespace Sched.Tests.Simulator;
 /// <content>Runs a test's own script against the simulated cluster, instead of a random workload.</content>
 internal sealed partial class World
 {
-    private Func<ScriptContext, Task>? _script;
+    private Func<Process, Task>? _script;
 
     /// <summary>
     /// Runs a script on virtual time, with the real SDK and real nodes but no random faults. The history checker is
@@ -30,9 +30,16 @@ internal sealed partial class World
             CheckpointEvery = int.MaxValue,
         };
         var plan = new Plan.Case("script", options, [], []);
-        if (Simulation.Run(() => new World(plan) { _script = script }).Fault is { } fault)
+        if (Simulation.Run(NewWorld).Fault is { } fault)
         {
             System.Runtime.ExceptionServices.ExceptionDispatchInfo.Throw(fault);
+        }
+
+        World NewWorld()
+        {
+            var world = new World(plan);
+            world._script = process => script(new ScriptContext(world, process));
+            return world;
         }
     }
 
@@ -40,26 +47,18 @@ internal sealed partial class World
     public void InjectIntoLeader(Plan.FaultKind kind) =>
         Timeline.After(0, () => HappenToNode(new Plan.Fault(0, kind, 0, 0), Raft.Leader + 1));
 
-    private void StartScript(Func<ScriptContext, Task> script)
+    private void StartScript(Func<Process, Task> script)
     {
         // A dummy pending operation keeps the run from ending before the script does.
-        const int Operation = -1;
-        _open.Add(Operation);
-        var process = NewProcess("script", 0);
-        process.Scheduler.Post(Run);
+        _open.Add(-1);
 
-        async void Run()
+        // The process has the first client's name, so that the faults of that client's network affect it.
+        var process = NewProcess("c1", 0);
+        Run(process, async () =>
         {
-            try
-            {
-                await script(new ScriptContext(this, process));
-                _isOver = true;
-            }
-            catch (Exception error)
-            {
-                Fail(error);
-            }
-        }
+            await script(process);
+            _isOver = true;
+        });
     }
 }
 

@@ -26,7 +26,7 @@ internal sealed partial class World : IDisposable
     private readonly Action<string>? _watch;
     private readonly SchedNode?[] _nodes;
     private readonly long[] _clocks;
-    private readonly WorkerActor?[] _workers;
+    private readonly IWorkerActor?[] _workers;
     private readonly ClientActor?[] _clients;
     private readonly Dictionary<string, int> _lives = new(StringComparer.Ordinal);
     private readonly List<Process> _processes = [];
@@ -60,10 +60,14 @@ internal sealed partial class World : IDisposable
         Raft.Elected += OnElected;
         _nodes = new SchedNode?[Options.AllNodes];
         _clocks = new long[Options.AllNodes];
-        _workers = new WorkerActor?[Options.Workers];
+        _workers = new IWorkerActor?[Options.Workers];
         _clients = new ClientActor?[Options.Clients];
         _open = [.. Enumerable.Range(0, plan.Operations.Length)];
         SetClocks();
+        if (Options.IsBlackBox)
+        {
+            (_history, _script) = (NewHistory(), RunApplicationAsync);
+        }
     }
 
     public static string[] Queues { get; } = ["mail", "reports"];
@@ -117,13 +121,13 @@ internal sealed partial class World : IDisposable
     /// </summary>
     public void Saw(Event seen)
     {
+        _record?.Invoke(seen);
+        _fingerprint.Add(seen);
         if (_script is not null)
         {
             return;
         }
 
-        _record?.Invoke(seen);
-        _fingerprint.Add(seen);
         try
         {
             _checker.Take(seen);
@@ -140,7 +144,7 @@ internal sealed partial class World : IDisposable
     {
         // Check only after the faults are healed, because until then the workers that support the type may be
         // unreachable.
-        if (_isHealed && Array.Find(_workers, static each => each!.IsIdle) is { } idle)
+        if (_isHealed && Array.Find(_workers, static each => each is WorkerActor { IsIdle: true }) is { } idle)
         {
             _types.Rejected(run, worker, idle.Process.Name);
         }
@@ -226,7 +230,7 @@ internal sealed partial class World : IDisposable
     {
         _isBootstrapped = true;
         KeepResumed();
-        if (HasLeaps && Options.ConfirmsTime)
+        if ((HasLeaps || Options.IsBlackBox) && Options.ConfirmsTime)
         {
             KeepTime();
         }
@@ -261,7 +265,7 @@ internal sealed partial class World : IDisposable
             new ClientActor(this, NewProcess("unblocker", 0)).KeepUnblocked();
         }
 
-        if (_isBootstrapped && _isHealed && Counts.WrongClocks > 0 && !HasLeaps)
+        if (_isBootstrapped && _isHealed && Counts.WrongClocks > 0 && !HasLeaps && !Options.IsBlackBox)
         {
             KeepTime();
         }
@@ -281,7 +285,9 @@ internal sealed partial class World : IDisposable
         // Allow five more minutes if machines are suspended. A suspension can make a worker snooze a job for that long,
         // if the job is waiting to run in isolation.
         var snoozeMs = HasFault(FaultKind.Sleep) ? 300_000 : 0;
-        var limit = (lastMs + Options.RestMsMax + snoozeMs) * Timeline.Millisecond;
+
+        // The black-box workload has its own timeouts.
+        var limit = Options.IsBlackBox ? long.MaxValue : (lastMs + Options.RestMsMax + snoozeMs) * Timeline.Millisecond;
         while (!_isOver)
         {
             RunTasks();
@@ -377,7 +383,7 @@ internal sealed partial class World : IDisposable
 
     private void StartWorker(int number)
     {
-        var worker = new WorkerActor(this, NewProcess($"w{number}", Options.WorkerDriftPerMillion));
+        var worker = NewWorker(NewProcess($"w{number}", Options.WorkerDriftPerMillion), number);
         _workers[number - 1] = worker;
         worker.Start(() =>
         {
@@ -386,7 +392,7 @@ internal sealed partial class World : IDisposable
         });
     }
 
-    private void StartWorkerAgain(int number, WorkerActor last)
+    private void StartWorkerAgain(int number, IWorkerActor last)
     {
         if (_workers[number - 1] == last)
         {
@@ -398,7 +404,7 @@ internal sealed partial class World : IDisposable
     {
         var client = new ClientActor(this, NewProcess($"c{number}", 0));
         _clients[number - 1] = client;
-        client.Start(_open.Order()
+        client.Start(_open.Where(static each => each >= 0).Order()
             .Select(each => (each, _plan.Operations[each]))
             .Where(each => each.Item2.Client == number));
     }

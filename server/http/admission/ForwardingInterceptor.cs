@@ -4,6 +4,7 @@ using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Sched.Engine.Applier;
 using Sched.Leader;
+using Sched.Server.Auth;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
 using Sched.Server.Peers;
@@ -18,7 +19,8 @@ namespace Sched.Server.Http;
 /// prevent loops, a request is forwarded only once and fails if the second node is not the leader either. Single-job
 /// submissions are forwarded over one shared stream.
 /// </summary>
-internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler scheduler) : Interceptor
+internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup tokens, SerialScheduler scheduler)
+    : Interceptor
 {
     private static readonly string[] ServedAnywhere =
     [
@@ -44,29 +46,29 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
-        if (route.IsHere
-            || context.Method.StartsWith("/sched.v1.PeerService/", StringComparison.Ordinal)
+        if (context.Method.StartsWith("/sched.v1.PeerService/", StringComparison.Ordinal)
             || ServedAnywhere.Contains(context.Method)
             || route.IsServedWhileStalled(context.Method))
         {
             return await continuation(request, context);
         }
 
-        if (CallerHeaders.IsForwarded(context))
+        if (!route.IsHere && CallerHeaders.IsForwarded(context))
         {
             throw route.NoLeader().ToException();
         }
 
         // Wait for a leader only during a normal election. If the outage has lasted longer, serve stale reads
         // immediately.
-        if (route.Look() is null && route.StateAge >= ElectionTimeout && IsOldStateEnough(context))
+        if (!route.IsHere && route.Look() is null && route.StateAge >= ElectionTimeout && IsOldStateEnough(context))
         {
             return await ServeStaleAsync(request, context, continuation);
         }
 
-        var leader = await route.WaitAsync(context.CancellationToken);
+        var leader = route.IsHere ? null : await route.WaitAsync(context.CancellationToken);
         if (route.IsHere)
         {
+            await ConfirmCallerAsync(context);
             return await continuation(request, context);
         }
 
@@ -92,8 +94,18 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, SerialScheduler s
             }
         }
 
+        if (WaitInterceptor.IsWatch(request) && !route.IsServedWhileStalled(context.Method))
+        {
+            await ConfirmCallerAsync(context);
+        }
+
         await continuation(request, responseStream, context);
     }
+
+    private ValueTask ConfirmCallerAsync(ServerCallContext context) =>
+        context.GetHttpContext().Features.Get<Caller>() is { } caller
+            ? tokens.ConfirmAsync(caller.Principal, context.CancellationToken)
+            : default;
 
     private async Task ForwardWatchAsync<TRequest, TResponse>(
         TRequest request,

@@ -71,7 +71,7 @@ internal sealed partial class ClientActor
                     // Try again later.
                 }
 
-                if (_world.IsHealed)
+                if (_world is { IsHealed: true, Options.IsBlackBox: false })
                 {
                     await RescheduleToNowAsync();
                 }

@@ -10,17 +10,7 @@ internal sealed partial class ClientActor
     private V1.ClusterService.ClusterServiceClient Cluster => new(_client.Invoker);
     private V1.QueueService.QueueServiceClient Queues => new(_client.Invoker);
 
-    public void Do(Func<Task> work) => _process.Scheduler.Post(async () =>
-    {
-        try
-        {
-            await work();
-        }
-        catch (Exception error)
-        {
-            _world.Fail(error);
-        }
-    });
+    public void Do(Func<Task> work) => _world.Run(_process, work);
 
     public async Task ReplaceAsync(int node)
     {

@@ -31,20 +31,7 @@ internal sealed partial class ClientActor
     public ClientActor(World world, Process process, string space = "default")
     {
         (_world, _process) = (world, process);
-        var timeout = TimeSpan.FromMilliseconds(Math.Max(
-            world.Options.ClientTimeoutMs / 4, ReadsPerJobMax * world.Options.ReadUsMax / 1_000));
-        _client = new SchedClient(new SchedClientOptions
-        {
-            Endpoints = [.. Enumerable.Range(1, world.Options.AllNodes).Select(SchedNode.ApiOf)],
-            Namespace = space,
-            ClientName = process.Name,
-            Timeout = 4 * timeout,
-            PerNodeTimeout = timeout,
-            Connect = endpoint => world.Network.Connect(process, endpoint),
-            TimeProvider = process.Clock,
-            Random = process.Random,
-            Scheduler = process.Scheduler,
-        });
+        _client = new SchedClient(OptionsOf(world, process) with { Namespace = space });
     }
 
     public Process Process => _process;
@@ -54,6 +41,24 @@ internal sealed partial class ClientActor
     private static string BlockingQueue => World.Queues[1];
 
     private long Now => _world.Timeline.Now;
+
+    /// <summary>Returns client options that use the simulated network, clock and scheduler.</summary>
+    public static SchedClientOptions OptionsOf(World world, Process process)
+    {
+        var timeout = TimeSpan.FromMilliseconds(Math.Max(
+            world.Options.ClientTimeoutMs / 4, ReadsPerJobMax * world.Options.ReadUsMax / 1_000));
+        return new SchedClientOptions
+        {
+            Endpoints = [.. Enumerable.Range(1, world.Options.AllNodes).Select(SchedNode.ApiOf)],
+            ClientName = process.Name,
+            Timeout = 4 * timeout,
+            PerNodeTimeout = timeout,
+            Connect = endpoint => world.Network.Connect(process, endpoint),
+            TimeProvider = process.Clock,
+            Random = process.Random,
+            Scheduler = process.Scheduler,
+        };
+    }
 
     public void Start(IEnumerable<(int Number, Operation Operation)> open)
     {

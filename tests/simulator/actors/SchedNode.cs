@@ -178,7 +178,11 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         _cut = (cut, hash);
         _world.Saw(new SnapshotCut(_world.Timeline.Now, Process.FullName, _host.AppliedIndex, hash));
         _host.Locked(_store.Forget);
-        _world.Restores.Offer(snapshot, _store);
+        if (!_world.Options.IsBlackBox)
+        {
+            _world.Restores.Offer(snapshot, _store);
+        }
+
         return new NodeState(snapshot, _store, _store.Length);
     }
 
@@ -328,7 +332,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
             new ErrorInterceptor(_status, errors),
             new AccessInterceptor(authenticator, streams),
             new WaitInterceptor(self, _status, streams, new Server.Platform.MemoryBudget(limitBytes: 0)),
-            new ForwardingInterceptor(_route, Process.Scheduler));
+            new ForwardingInterceptor(_route, tokens, Process.Scheduler));
         var outputs = new OutputReplicator(own: null, _peers, self.Time);
         var jobs = new JobEndpoint(_replica, outputs);
         var changes = new MemberChanges(self, Runtime, _peers, this, _reports, leadershipTransfer);

@@ -6,7 +6,7 @@ using Sched.Tests.Simulator.Clock;
 namespace Sched.Tests.Simulator.Actors;
 
 /// <summary>One incarnation of a worker process: the real worker, with handlers that behave randomly.</summary>
-internal sealed class WorkerActor : IJobObserver
+internal sealed class WorkerActor : IWorkerActor, IJobObserver
 {
     // After this many consecutive failures the cluster may withhold jobs from a worker: see "Worker quarantine" in
     // docs/reference/state-machine.md.
@@ -51,10 +51,8 @@ internal sealed class WorkerActor : IJobObserver
         HandlerScheduler = process.Handlers,
     };
 
-    /// <param name="stopped">Called after the worker has stopped gracefully.</param>
     public void Start(Action stopped) => _process.Scheduler.Post(() => RunAsync(stopped));
 
-    /// <summary>Requests a graceful stop.</summary>
     public void Stop() => _stop.Cancel();
 
     public void OnStart(JobContext job)

@@ -18,6 +18,8 @@ internal sealed record Case(string Note, Options Options, Fault[] Faults, Operat
 
     public static Case Of(ulong seed) => new CaseGenerator(seed).Draw();
 
+    public static Case BlackBoxOf(ulong seed) => new CaseGenerator(seed).DrawBlackBox();
+
     public static Case Read(string path) => JsonSerializer.Deserialize<Case>(File.ReadAllText(path), Format)
         ?? throw new InvalidDataException($"'{path}' does not contain a case.");
 

@@ -48,6 +48,37 @@ internal sealed class CaseGenerator(ulong seed)
         return hasLeaps || !_clocks.Happens(1, 6) ? plan : WithSmallClockStep(plan);
     }
 
+    /// <summary>A case with the same faults but no operations. The black-box workload draws its own.</summary>
+    public Case DrawBlackBox()
+    {
+        var options = DrawFixed();
+        options = options with
+        {
+            IsBlackBox = true,
+            Spares = _options.Happens(1, 6) ? 5 - options.Nodes : 0,
+            Clients = 1,
+            SafetyMs = Pick(_options, 10_000, 20_000, 30_000),
+            Slots = Pick(_options, 1, 2, 4),
+            Prefetch = Pick<int?>(_options, 0, 16, null, null),
+            PollingWorkers = _options.Below(options.Workers + 1),
+            DaysSkipped = Pick<int[]>(_options, [], [], [], [], [2], [15], [13, 16, 45]),
+            CheckpointEvery = Math.Max(options.CheckpointEvery, 150),
+            HasLimits = false,
+            HasSchedules = false,
+            IsOrdered = false,
+        };
+
+        // Schedules that fire every second would make a clock error of weeks too expensive.
+        var wrongTimes = DrawWrongTimes(options).Where(static fault => fault.Amount < 20_000_000);
+
+        // A polling worker's session outlasts the usual faults.
+        var faults = DrawFaults(options).Select(fault =>
+            fault.Kind is FaultKind.PauseWorker or FaultKind.UnplugWorker && fault.Target <= options.PollingWorkers
+                ? fault with { ForMs = 2 * fault.ForMs }
+                : fault);
+        return new Case($"black-box seed {seed}", options, [.. faults, .. DrawStandstills(options), .. wrongTimes], []);
+    }
+
     // Sets all clocks a few seconds ahead until the faults stop, then submits a job to check that cluster time has been
     // corrected. A larger offset could not be corrected before the simulation ends.
     private Case WithSmallClockStep(Case plan)

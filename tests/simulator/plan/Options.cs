@@ -95,4 +95,13 @@ internal sealed record Options
 
     /// <summary>If true, both queues have strict order per key, and a dead job blocks its key in one of them.</summary>
     public bool IsOrdered { get; init; }
+
+    /// <summary>If true, the black-box workload and checker replace the operations and the history checker.</summary>
+    public bool IsBlackBox { get; init; }
+
+    /// <summary>How many of a black-box case's workers poll instead of streaming.</summary>
+    public int PollingWorkers { get; init; }
+
+    /// <summary>The jumps in time of a black-box case, each of which is followed by another round of calls.</summary>
+    public int[] DaysSkipped { get; init; } = [];
 }

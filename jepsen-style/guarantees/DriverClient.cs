@@ -1,0 +1,147 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Sched.Tests.BlackBox;
+using Sched.Tests.Nodes;
+using Sched.V1;
+
+namespace Sched.JepsenStyle.Guarantees;
+
+/// <summary>
+/// A conformance driver in its workload mode: a client and a worker. tests/conformance/DESIGN.md has the protocol.
+/// </summary>
+internal sealed class DriverClient(
+    string name, string[] command, string directory, string endpoints, Tests.BlackBox.History history)
+    : IClient, IOutboxClient, IDisposable
+{
+    // The workload moves on after this time. The call may still take effect.
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly ConcurrentDictionary<int, TaskCompletionSource<JsonNode>> _pending = [];
+    private readonly ConcurrentDictionary<long, HandlerRun> _runs = [];
+    private WorkerProcess? _worker;
+    private int _lives;
+    private int _requests;
+
+    public string Name => name;
+
+    public required int Slots { get; init; }
+
+    public required int JobsToSplit { get; init; }
+
+    public RunningProgram? Process { get; private set; }
+
+    public void Start()
+    {
+        Process?.Dispose();
+        var worker = _worker = history.AddWorker($"{name}-{++_lives}", Slots);
+        Process = RunningProgram.WithLines(
+            command[0], [.. command[1..], "--workload", worker.Name], endpoints, directory, line => Read(worker, line));
+    }
+
+    public async Task WaitUntilReadyAsync() =>
+        _ = await SendAsync(new JsonObject { ["op"] = "open", ["name"] = "ready" }, StartTimeout)
+            ?? throw new InvalidOperationException($"The driver {name} did not start. {Process!.Text}");
+
+    public Task KillAsync()
+    {
+        _worker!.HasExited = true;
+        return Process!.KillAsync();
+    }
+
+    /// <summary>Ends the process after the final reads. Its worker counts as having survived.</summary>
+    public Task FreezeHistoryAsync() => Process!.HasExited
+        ? throw new InvalidOperationException($"The driver {name} exited by itself. {Process.Text}")
+        : Process.KillAsync();
+
+    public bool Supports(string method) => method is "SubmitJobs" or "CancelJobs" or "CancelByKey";
+
+    public async Task<Reply> CallAsync(string method, IMessage request)
+    {
+        var response = await SendAsync(request switch
+        {
+            SubmitJobsRequest submit => new JsonObject
+            {
+                ["op"] = "submitSpecs",
+                ["specs"] = new JsonArray([.. submit.Jobs.Select(NodeOf)]),
+            },
+            CancelJobsRequest cancel => new() { ["op"] = "cancelById", ["id"] = cancel.Ids[0], ["force"] = cancel.Force },
+            _ => new() { ["op"] = "cancelByKey", ["name"] = ((CancelByKeyRequest)request).Key },
+        }, CallTimeout);
+        return response is null || response["rejected"] is not null ? default
+            : response["results"] is not JsonArray results ? new Reply(new Empty())
+            : new Reply(new SubmitJobsResponse { Results = { results.Select(static each => SubmitResults.Parse($"{each}")) } });
+    }
+
+    public async Task<bool> WriteAsync(OutboxStep[] steps, bool commits) => await SendAsync(
+        new JsonObject
+        {
+            ["op"] = "transact",
+            ["commits"] = commits,
+            ["steps"] = new JsonArray([.. steps.Select(static step => new JsonObject
+            {
+                ["spec"] = step.Job is null ? null : NodeOf(step.Job),
+                ["uniqueKey"] = step.UniqueKey,
+                ["schedule"] = step.Schedule,
+            })]),
+        },
+        CallTimeout) is not null;
+
+    public async Task<bool> IsDrainedAsync() =>
+        (int?)(await SendAsync(new JsonObject { ["op"] = "countOutbox" }, CallTimeout))?["rows"] == 0;
+
+    public void Dispose() => Process?.Dispose();
+
+    private static JsonNode? NodeOf(JobSpec job) => JsonNode.Parse(SdkClient.JsonOf(job));
+
+    private static DateTimeOffset TimeOf(string unixMs) =>
+        DateTimeOffset.UnixEpoch.AddMilliseconds(double.Parse(unixMs, CultureInfo.InvariantCulture));
+
+    private static long NumberOf(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+
+    // Returns null if the driver does not respond.
+    private async Task<JsonNode?> SendAsync(JsonObject request, TimeSpan timeout)
+    {
+        var (number, process) = (++_requests, Process!);
+        var response = _pending[number] = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        request["number"] = number;
+        try
+        {
+            // The pipe of a suspended process can be full.
+            await Task.Run(() => process.WriteLine(request.ToJsonString())).WaitAsync(timeout);
+            var result = await response.Task.WaitAsync(timeout);
+            return result["exception"] is { } error ? throw new InvalidDataException($"{name} failed: {error}") : result;
+        }
+        catch (Exception error) when (error is TimeoutException or IOException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
+    private void Read(WorkerProcess worker, string line)
+    {
+        switch (line.Split(' '))
+        {
+            case [['#', .. var number], ..]:
+                _pending[(int)NumberOf(number)].SetResult(JsonNode.Parse(line[(number.Length + 2)..])!);
+                break;
+            case ["start", var token, var at, var attempt, var queue, var id]:
+                _runs[NumberOf(token)] = history.AddRun(
+                    new HandlerRun(worker, id, queue, NumberOf(token), (int)NumberOf(attempt), TimeOf(at)));
+                break;
+            case ["end", var token, var at, var outcome]:
+                var run = _runs[NumberOf(token)];
+                (run.End, run.Outcome) = (TimeOf(at), System.Enum.Parse<HandlerOutcome>(outcome));
+                break;
+            case ["accepted", var token, var at]:
+                _runs[NumberOf(token)].SuccessAccepted = TimeOf(at);
+                break;
+            case ["rejected", var token, var reason]:
+                _runs.GetValueOrDefault(NumberOf(token))?.AckRejection = reason;
+                break;
+        }
+    }
+}

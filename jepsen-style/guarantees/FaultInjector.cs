@@ -1,0 +1,79 @@
+using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Nodes;
+
+namespace Sched.JepsenStyle.Guarantees;
+
+/// <summary>Injects one fault after another into the nodes, and independently into the applications.</summary>
+internal sealed class FaultInjector(
+    LocalCluster cluster, DriverClient[] drivers, FaultyNetwork network, Tests.BlackBox.History history, int seed)
+{
+    private const int NodeFaultMsMax = 5_000;
+
+    // Longer than the default session TTL.
+    private const int DriverFaultMsMax = 22_000;
+
+    /// <summary>Completes at about the given time, when all faults are healed.</summary>
+    public Task RunAsync(DateTimeOffset until, CancellationToken cancellation) => Task.WhenAll(
+        LoopAsync(new Random(2 * seed), NodeFaultMsMax, ChooseNodeFaultAsync, until, cancellation),
+        LoopAsync(new Random((2 * seed) + 1), DriverFaultMsMax, ChooseDriverFaultAsync, until, cancellation));
+
+    private async Task LoopAsync(
+        Random random, int msMax, Func<Random, CancellationToken, Task<Fault>> choose, DateTimeOffset until,
+        CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await Task.Delay(random.Next(1_000, 5_000), cancellation);
+            var fault = await choose(random, cancellation);
+            var duration = new[] { TimeSpan.FromMilliseconds(random.Next(msMax)), until - history.Now() }.Min();
+            if (duration <= TimeSpan.Zero)
+            {
+                return;
+            }
+
+            history.AddFault(fault.Description, duration);
+            await fault.InjectAsync();
+            await Task.Delay(duration, cancellation);
+            fault.Heal();
+        }
+    }
+
+    private async Task<Fault> ChooseNodeFaultAsync(Random random, CancellationToken cancellation)
+    {
+        var leader = await cluster.FindLeaderAsync(cancellation);
+        var node = random.Next(3) == 0 ? cluster.Nodes[random.Next(cluster.Nodes.Count)] : leader;
+        return random.Next(6) switch
+        {
+            0 => new($"Kill {node.Name}.", node.KillAsync, () => cluster.Restart(node)),
+            1 => Suspend($"Suspend {node.Name}.", node.Signal),
+            2 => Suspend("Suspend all nodes.", signal => cluster.Nodes.ToList().ForEach(each => each.Signal(signal))),
+            3 => Fault.Of("Drop all connections.", network.DropConnections, network.DropConnections),
+            _ => Isolate(node.Name, node.ProcessId, keepsClients: random.Next(2) == 0),
+        };
+    }
+
+    private Task<Fault> ChooseDriverFaultAsync(Random random, CancellationToken cancellation)
+    {
+        var driver = drivers[random.Next(drivers.Length)];
+        return Task.FromResult(random.Next(3) switch
+        {
+            0 => new($"Kill {driver.Name}.", driver.KillAsync, driver.Start),
+            1 => Suspend($"Suspend {driver.Name}.", driver.Process!.SignalTree),
+            _ => Isolate(driver.Name, driver.Process!.Id, keepsClients: false),
+        });
+    }
+
+    private static Fault Suspend(string description, Action<UnixSignal> signal) =>
+        Fault.Of(description, () => signal(UnixSignal.Stop), () => signal(UnixSignal.Continue));
+
+    private Fault Isolate(string name, int process, bool keepsClients) => Fault.Of(
+        $"Isolate {name}{(keepsClients ? " from the other nodes" : "")}.",
+        () => network.Isolate(process, keepsClients),
+        () => network.Rejoin(process));
+
+    private sealed record Fault(string Description, Func<Task> InjectAsync, Action Heal)
+    {
+        public static Fault Of(string description, Action inject, Action heal) =>
+            new(description, () => Task.Run(inject), heal);
+    }
+}

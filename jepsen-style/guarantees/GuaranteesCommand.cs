@@ -1,0 +1,93 @@
+using Sched.JepsenStyle.Cluster;
+using Sched.Sdk;
+using Sched.Tests.BlackBox;
+using Sched.Tests.Nodes;
+
+namespace Sched.JepsenStyle.Guarantees;
+
+/// <summary>
+/// Runs the black-box workload through every client while processes and connections fail, and checks the history.
+/// </summary>
+internal static class GuaranteesCommand
+{
+    public const string Namespace = "conformance";
+
+    public static Task<bool> RunAsync(ReadOnlyMemory<string> words, CancellationToken cancellation)
+    {
+        var round = 0;
+
+        // The workload is not thread-safe.
+        var scheduler = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
+        return HarnessRun.RunAsync(
+            new HarnessRunKind(
+                (harness, stop) => Task.Factory.StartNew(() => CheckAsync(harness, round++, stop), stop, default, scheduler)
+                    .Unwrap().WaitAsync(stop),
+                "--seed", "--secs", "--clients", "--dotnet-driver"),
+            words,
+            cancellation);
+    }
+
+    private static async Task<bool> CheckAsync(HarnessRun harness, int round, CancellationToken cancellation)
+    {
+        var seed = harness.Options.Number("--seed", 1, 0, int.MaxValue / 2) + round;
+        var duration = TimeSpan.FromSeconds(harness.Options.Number("--secs", 60, 1, 600));
+
+        // All processes share one clock, but some report whole milliseconds.
+        var history = new Tests.BlackBox.History(TimeProvider.System.GetUtcNow) { ClockTolerance = TimeSpan.FromMilliseconds(2) };
+        using var network = new FaultyNetwork();
+        var cluster = await harness.StartThreeAsync(network.Attach, cancellation);
+        await using var database = await LocalPostgreSql.StartAsync()
+            ?? throw new UsageException("PostgreSQL is not installed. Run .ci/install, or apt-get install postgresql.");
+        using var sdk = new SdkClient("sdk", new SchedClientOptions { Endpoints = network.Endpoints, Namespace = Namespace });
+        using var drivers = new DriverSet(harness, history, string.Join(',', network.Endpoints), database);
+        var app = new Application(seed)
+        {
+            History = history,
+            Time = TimeProvider.System,
+            Namespace = Namespace,
+            Clients = [sdk, new SchedctlClient(harness.Directory, string.Join(',', network.Endpoints)), .. drivers.All],
+            Outboxes = drivers.WithOutbox,
+        };
+        var workload = new Workload(app);
+        await workload.PrepareAsync();
+        await drivers.StartAsync();
+        harness.Say($"Seed {seed}: {string.Join(", ", app.Features)}.");
+
+        var until = history.Now() + duration;
+        var faults = new FaultInjector(cluster, drivers.All, network, history, seed).RunAsync(until, cancellation);
+        var rest = workload.RunRoundAsync(until);
+        await await Task.WhenAny(faults, rest);
+        await faults;
+        harness.Say($"Injected {history.Faults.Count} faults.");
+        var unrest = await rest;
+        await cluster.FindLeaderAsync(cancellation);
+        await drivers.KillAsync();
+        return Report(harness, seed, history, unrest);
+    }
+
+    private static bool Report(HarnessRun harness, int seed, Tests.BlackBox.History history, string? unrest)
+    {
+        var violations = GuaranteeChecker.Check(history);
+        if (violations.Length > 0 || unrest is not null)
+        {
+            var rules = violations.Select(static each => each.Rule).DefaultIfEmpty("liveness");
+            Console.WriteLine($"seed {seed}: processes, FAILED {string.Join('+', rules)}: {string.Join<Violation>('\n', violations)}");
+            File.WriteAllLines(
+                Path.Combine(harness.Directory, "faults.log"),
+                history.Faults.Select(static fault => $"{fault.From:HH:mm:ss.fff} to {fault.To:HH:mm:ss.fff} {fault.Description}"));
+        }
+
+        harness.Print("guarantees", new
+        {
+            seed,
+            Jobs = history.JobIds().Length,
+            Calls = history.Calls.Count,
+            Transactions = history.Transactions.Count,
+            HandlerRuns = history.Runs.CountBy(static run => run.Worker.Name.Split('-')[0]).ToDictionary(),
+            Faults = history.Faults.Count,
+            Violations = violations.Sum(static each => each.Count),
+            unrest,
+        });
+        return violations.Length == 0 && unrest is null;
+    }
+}

@@ -1,0 +1,120 @@
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>A job's position in a SubmitJobs call.</summary>
+internal sealed record Submission(Call Call, int Index)
+{
+    public JobSpec Spec => ((SubmitJobsRequest)Call.Request).Jobs[Index];
+
+    public SubmitResult? Result => (Call.Response as SubmitJobsResponse)?.Results[Index];
+
+    public bool IsAccepted => Result?.Submitted is not null;
+}
+
+/// <summary>The part of a history that concerns one job ID.</summary>
+internal sealed class JobHistory(string id)
+{
+    public string Id => id;
+
+    public List<Submission> Submissions { get; } = [];
+
+    public OutboxWrite? Write { get; set; }
+
+    /// <summary>The handler runs, by fencing token.</summary>
+    public List<HandlerRun> Runs { get; } = [];
+
+    /// <summary>The GetJob calls with a definite reply.</summary>
+    public List<Call> Reads { get; } = [];
+
+    /// <summary>The requeues, reschedules and moves that may have taken effect.</summary>
+    public List<Call> Changes { get; } = [];
+
+    /// <summary>The CancelJobs calls.</summary>
+    public List<Call> Cancels { get; } = [];
+
+    /// <summary>The start of the first call that could cancel this job; the maximum value if there is none.</summary>
+    public DateTimeOffset CancelRequested { get; set; } = DateTimeOffset.MaxValue;
+
+    /// <summary>The last read that found the job.</summary>
+    public Call? FinalRead => Reads.FindLast(static read => FoundBy(read) is not null);
+
+    public Job? Final => (Job?)FinalRead?.Response;
+
+    /// <summary>The job as requested, or else as the cluster created it.</summary>
+    public JobSpec Spec => Submissions.FirstOrDefault()?.Spec ?? Write?.Step.Job ?? Final?.Spec ?? new JobSpec();
+
+    /// <summary>When a submission was first acknowledged; the maximum value if none was.</summary>
+    public DateTimeOffset Accepted => Submissions.Where(static each => each.IsAccepted)
+        .Select(static each => each.Call.End).DefaultIfEmpty(DateTimeOffset.MaxValue).Min();
+
+    /// <summary>For a follow-up, the field of its parent that defined it; see <see cref="Labels.Role"/>.</summary>
+    public string Role => Spec.Labels.GetValueOrDefault(Labels.Role, "");
+
+    public string Batch => Spec.Batch.Length > 0 ? Spec.Batch : Final?.BatchName ?? "";
+
+    public int MaxAttempts => Spec.Retry is { MaxAttempts: > 0 } retry ? retry.MaxAttempts : Queues.MaxAttempts;
+
+    public bool IsAtMostOnce => Spec.Delivery == Delivery.AtMostOnce;
+
+    public bool IsSingleAttempt => IsAtMostOnce || MaxAttempts == 1;
+
+    public bool IsFailed => Final?.State is JobState.Dead or JobState.Unknown;
+
+    public bool IsUnfinished => Final?.State is JobState.Scheduled or JobState.Ready or JobState.Leased;
+
+    public bool MayHaveMoved => Changes.Exists(static call => call.Request is MoveJobsRequest);
+
+    /// <summary>The calls that can make a finished job run again.</summary>
+    public IEnumerable<Call> Requeues => Changes.Where(static call => call.Request is not MoveJobsRequest);
+
+    /// <summary>The highest fencing token that a worker or a read has seen.</summary>
+    public long LastToken => Runs.Select(static run => run.Token).Append(Final is { } job ? LastTokenOf(job) : 0).Max();
+
+    /// <summary>The job that a read found. A batch keeps only the outcome of a job that is past its retention.</summary>
+    public static Job? FoundBy(Call read) => read.Response is Job { Spec.Queue.Length: > 0 } job ? job : null;
+
+    public static long LastTokenOf(Job job) =>
+        job.History.Select(static attempt => attempt.FencingToken).Append(job.FencingToken).Max();
+
+    /// <summary>How the job's history says that a lease ended.</summary>
+    public AttemptOutcome? RecordOf(HandlerRun run) =>
+        Final?.History.FirstOrDefault(attempt => attempt.FencingToken == run.Token)?.Outcome;
+
+    /// <summary>Whether the job was certainly unfinished and at its place until this handler returned.</summary>
+    public bool WasHeldBy(HandlerRun run) => run.Outcome switch
+    {
+        HandlerOutcome.Retry or HandlerOutcome.Snooze =>
+            Spec.RunTimeout is null && RecordOf(run) is AttemptOutcome.Failed or AttemptOutcome.Snoozed,
+
+        // A late success can follow the loss of the lease, which finishes a job that has no attempt left.
+        HandlerOutcome.Success => Final is { State: JobState.Succeeded } job && job.FencingToken == run.Token
+            && !IsSingleAttempt && run.Attempt < MaxAttempts && !MayHaveMoved,
+        _ => false,
+    };
+
+    /// <summary>The events that explain a violation, with their start times.</summary>
+    public IEnumerable<(DateTimeOffset At, string Text)> Describe() =>
+        Submissions.Select(static each => (each.Call.Start, each.Call.Describe(
+                $"[{each.Index}] {Summarize(each.Spec)}", each.Result)))
+            .Concat(Write is null ? [] : [(Write.Transaction.Start, $"{Write.Transaction} {Summarize(Spec)}")])
+            .Concat(Runs.Select(static run => (run.Start, $"{run}")))
+            .Concat(Changes.Concat(Cancels).Select(static call => (call.Start, call.Describe())))
+            .Concat(Reads.TakeLast(2).Select(static read => (read.Start, read.Describe(
+                "", read.Response is Job job ? Summarize(job) : null))))
+            .Select(each => (each.Item1, $"{id}: {each.Item2}"));
+
+    private static string Summarize(JobSpec spec)
+    {
+        var summary = spec.Clone();
+        (summary.Id, summary.Type, summary.ContentType) = ("", "", "");
+        (summary.Payload, summary.OnSuccess, summary.OnDead) = (Google.Protobuf.ByteString.Empty, null, null);
+        return $"{summary}";
+    }
+
+    private static string Summarize(Job job) =>
+        $"{job.State} in '{job.Spec.Queue}', submitted {job.SubmittedAt.ToDateTimeOffset():HH:mm:ss.fff}, token "
+        + $"{job.FencingToken}, history [{string.Join(", ", job.History.Select(Summarize))}] {job.WaitReason}";
+
+    private static string Summarize(Attempt attempt) => $"{attempt.FencingToken} {attempt.Outcome}";
+}

@@ -1,0 +1,138 @@
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>
+/// The jobs of one key in one ordered queue. Fencing tokens give the order of the leases, so a suspended worker's late
+/// start does not count as overtaking.
+/// </summary>
+internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[] jobs)
+{
+    // Some clients report times in whole milliseconds.
+    private static readonly TimeSpan Resolution = TimeSpan.FromMilliseconds(1);
+
+    public static IEnumerable<Finding> InOrder(Observations seen) =>
+        from job in seen.Jobs
+        where job.Final is { Spec.Key.Length: > 0 }
+        from queue in job.Runs.Select(static run => run.Queue).Append(job.Final!.Spec.Queue).Distinct()
+        where Queues.OrderingOf(queue) != Ordering.None
+        group job by (queue, job.Final!.Spec.Key) into line
+        from finding in new KeyOrderRule(seen, line.Key.queue, [.. line]).Check()
+        select finding;
+
+    private IEnumerable<Finding> Check()
+    {
+        (JobHistory Job, HandlerRun Run)[] runs =
+        [
+            .. from job in jobs from run in job.Runs where run.Queue == queue orderby run.Token select (job, run),
+        ];
+        var overtaking =
+            from later in runs.DistinctBy(static each => each.Job)
+            from earlier in jobs
+            where earlier != later.Job && Precedes(earlier, later.Job) && !IsFinishedBefore(earlier, later.Run)
+            select new Finding($"{later.Job.Id} overtook {earlier.Id}.", earlier, later.Job);
+        var overlapping =
+            from pair in runs.Zip(runs.Skip(1))
+            where pair.First.Job.WasHeldBy(pair.First.Run) && pair.Second.Run.Start + Resolution < pair.First.Run.End
+            select new Finding($"{pair.Second.Job.Id} ran beside {pair.First.Job.Id}.", pair.First.Job, pair.Second.Job);
+        return overtaking.Concat(overlapping).Concat(jobs.Where(MayPass).SelectMany(CheckPassing));
+    }
+
+    // Whether the first job certainly joined the line before the second, and kept its place.
+    private bool Precedes(JobHistory first, JobHistory second)
+    {
+        var keepsPlace = first.Changes.TrueForAll(call => call.Request is RequeueJobsRequest && Blocks(first));
+        if (!keepsPlace || MayPass(second))
+        {
+            return false;
+        }
+
+        if (ReadyBy(first) < ReadyAfter(second))
+        {
+            return true;
+        }
+
+        if (second.Changes.Exists(static call => call.Request is not RequeueJobsRequest))
+        {
+            return false;
+        }
+
+        var isNoLater = first.Spec.WhenCase == JobSpec.WhenOneofCase.None
+            || (first.Spec.Due?.Equals(second.Spec.Due) == true && !seen.HadWrongClocks);
+        return (isNoLater && WasSubmittedBefore(first, second))
+            || (!seen.HadWrongClocks && ReportedDueOf(first) < ReportedDueOf(second));
+    }
+
+    private static bool WasSubmittedBefore(JobHistory first, JobHistory second) => (first, second) switch
+    {
+        ({ Write: { } one }, { Write: { } other }) => one.Precedes(other),
+        ({ Submissions: [var one, ..] }, { Submissions: [var other, ..] }) => first.Accepted < other.Call.Start
+            || (one.Call == other.Call && one.IsAccepted && one.Index < other.Index),
+        _ => false,
+    };
+
+    private static DateTimeOffset ReportedDueOf(JobHistory job) =>
+        new[] { job.Final!.SubmittedAt, job.Final.Spec.Due }.Max()!.ToDateTimeOffset();
+
+    private DateTimeOffset ReadyBy(JobHistory job) =>
+        job.Spec.WhenCase == JobSpec.WhenOneofCase.None ? job.Accepted
+        : job.Accepted == DateTimeOffset.MaxValue || seen.HadWrongClocks ? DateTimeOffset.MaxValue
+        : new[] { job.Accepted, ReportedDueOf(job) + seen.History.ClockTolerance }.Max();
+
+    private DateTimeOffset ReadyAfter(JobHistory job) =>
+        job.Submissions is not [var first, ..] ? DateTimeOffset.MinValue
+        : first.Spec.Queue == queue ? first.Call.Start
+        : job.Changes.Find(static call => call.Request is MoveJobsRequest)?.Start ?? first.Call.Start;
+
+    private bool IsFinishedBefore(JobHistory job, HandlerRun next)
+    {
+        if (job.LastToken > next.Token || (job.IsUnfinished && job.FinalRead!.Start > next.Start))
+        {
+            return false;
+        }
+
+        // A job that blocks lets the next job start only after a success, a cancel or its start deadline.
+        return !Blocks(job) || job.Final!.State == JobState.Expired || job.CancelRequested < next.Start + Resolution
+            || job.Runs.Exists(run => run.Outcome == HandlerOutcome.Success && run.End < next.Start + Resolution);
+    }
+
+    private bool Blocks(JobHistory job) => queue == Queues.Block && !MayPass(job);
+
+    // Whether the job can be a follow-up that goes before the job that blocks its key.
+    private bool MayPass(JobHistory job) => queue == Queues.Block && job.Role switch
+    {
+        Labels.OnDead => jobs.Any(parent => parent.Id == Observations.ParentOf(job) && !IsPassing(parent)),
+        Labels.OnBatchFinish => jobs.Any(member => member.Batch == Observations.ParentOf(job)),
+        _ => false,
+    };
+
+    // Whether the job certainly is such a follow-up, and stayed one. Its parent cannot have been one itself.
+    private bool IsPassing(JobHistory job) => job is { Role: Labels.OnDead, Changes.Count: 0 }
+        && jobs.Any(parent => parent.Id == Observations.ParentOf(job) && Blocks(parent) && !parent.MayHaveMoved);
+
+    private IEnumerable<Finding> CheckPassing(JobHistory followUp)
+    {
+        var (final, parent) = (followUp.Final!, Observations.ParentOf(followUp));
+        if (followUp.Changes.Count > 0 || seen.HadWrongClocks)
+        {
+            yield break;
+        }
+
+        if (seen.Find(final.Behind) is { IsFailed: true } head && (head.Id == parent || head.Batch == parent)
+            && head.Final!.FinishedAt < final.SubmittedAt)
+        {
+            yield return new Finding($"The follow-up {followUp.Id} waits behind {head.Id}.", followUp, head);
+        }
+
+        foreach (var other in jobs.Where(other => IsPassing(followUp) && !MayPass(other) && !other.MayHaveMoved))
+        {
+            var leases = other.Final!.History.Select(static lease => (lease.FencingToken, lease.LeasedAt))
+                .Append((other.Final.FencingToken, other.Final.LeasedAt));
+            if (leases.Any(lease => lease.FencingToken > 0 && lease.LeasedAt > final.SubmittedAt
+                && (followUp.IsUnfinished || lease.FencingToken < followUp.LastToken)))
+            {
+                yield return new Finding($"{other.Id} did not wait for the follow-up {followUp.Id}.", followUp, other);
+            }
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>Fixed delays and the history of a schedule's definitions.</summary>
+internal static class ScheduleRules
+{
+    private static readonly TimeSpan DefinitionRetention = TimeSpan.FromDays(30);
+
+    public static IEnumerable<Finding> FixedDelay(Observations seen) =>
+        from schedule in seen.Schedules
+        from job in schedule.Occurrences
+        where job.Runs.Count > 0
+        let delay = DelayOf(job, schedule)
+        where delay is not null
+        from earlier in schedule.Jobs
+        where earlier.Final!.SubmittedAt < job.Final!.SubmittedAt && !earlier.Requeues.Any() && !seen.HadWrongClocks
+        let isRecreated = schedule.Changes.Any(change => change.Kind == ScheduleChangeKind.Delete
+            && earlier.Final!.SubmittedAt <= change.At && change.At <= job.Final!.SubmittedAt)
+        let gap = isRecreated ? TimeSpan.Zero : delay - seen.History.ClockTolerance
+        where earlier.Runs.Exists(run => earlier.WasHeldBy(run) && job.Runs[0].Start - run.End < gap)
+        select new Finding(
+            $"The run {job.Id} started less than {delay} after {earlier.Id} had finished.",
+            job.Describe().Concat(earlier.Describe()).Concat(schedule.Describe()));
+
+    public static IEnumerable<Finding> Restorable(Observations seen) =>
+        from schedule in seen.Schedules
+        from call in schedule.Calls
+        where call.Response is ChangeSchedulesResponse
+        let result = ((ChangeSchedulesResponse)call.Response!).Results.Single()
+        where call.Request is RevertSchedulesRequest revert
+            ? !IsRestored(revert.Schedules[0].Revision, result, call, schedule)
+            : result.Changed is { Change.Length: > 0 } changed && Find(changed.Change, schedule) is null
+        select new Finding(
+            $"A definition of {schedule.Name} was not recorded, or could not be restored.",
+            schedule.Describe().Append((call.Start, call.Describe())));
+
+    private static bool IsRestored(string revision, ScheduleResult result, Call call, ScheduleHistory schedule)
+    {
+        if (result.Changed is { } changed)
+        {
+            return Find(revision, schedule)?.After.Times.Equals(Find(changed.Etag, schedule)?.After.Times) == true
+                && ScheduleHistory.DefinitionOf(Find(revision, schedule)!.After.Job)
+                    == ScheduleHistory.DefinitionOf(Find(changed.Etag, schedule)!.After.Job);
+        }
+
+        var replaced = schedule.Changes.SkipWhile(change => change.Change != revision).Skip(1)
+            .FirstOrDefault(static change => change.Kind is ScheduleChangeKind.Put or ScheduleChangeKind.Delete);
+        return call.End - replaced?.At.ToDateTimeOffset() > DefinitionRetention - TimeSpan.FromDays(1);
+    }
+
+    private static ScheduleChange? Find(string id, ScheduleHistory schedule) =>
+        schedule.Changes.FirstOrDefault(change => change.Change == id);
+
+    private static TimeSpan? DelayOf(JobHistory job, ScheduleHistory schedule) => schedule.Changes
+        .FirstOrDefault(change => ScheduleHistory.DefinitionOf(change.After?.Job) == ScheduleHistory.DefinitionOf(job.Spec))
+        ?.After?.Times.FixedDelay is { Length: > 0 } delay
+        ? ScheduleActor.Parse(delay)
+        : null;
+}

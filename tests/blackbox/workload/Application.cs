@@ -1,0 +1,100 @@
+using Google.Protobuf;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>
+/// What the parts of a workload share: the clients, the clock and the random choices. Use it on one scheduler.
+/// </summary>
+internal sealed class Application
+{
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan UnavailableMax = TimeSpan.FromMinutes(5);
+
+    private readonly HashSet<Feature> _features;
+    private int _lastNumber;
+
+    public Application(int seed)
+    {
+        Random = new Random(seed);
+        _features = [.. Enum.GetValues<Feature>().Where(feature => OneIn(feature == Feature.Quotas ? 5 : 2))];
+    }
+
+    public required History History { get; init; }
+
+    public required TimeProvider Time { get; init; }
+
+    public required string Namespace { get; init; }
+
+    /// <summary>The clients. The first supports every method, and reaches every node.</summary>
+    public required IReadOnlyList<IClient> Clients { get; init; }
+
+    public IReadOnlyList<IOutboxClient> Outboxes { get; init; } = [];
+
+    /// <summary>Sends a start ping (true) or a final ping; null if the environment has no pings.</summary>
+    public Func<bool, Task<Reply>>? Ping { get; init; }
+
+    /// <summary>The calendar whose days last <see cref="History.CalendarDay"/>; null if there is none.</summary>
+    public string? Calendar { get; init; }
+
+    public Random Random { get; }
+
+    public IEnumerable<Feature> Features => _features.Order();
+
+    /// <summary>When the actors stop making changes.</summary>
+    public DateTimeOffset BusyUntil { get; set; }
+
+    public bool IsBusy => History.Now() < BusyUntil;
+
+    public bool Has(Feature feature) => _features.Contains(feature);
+
+    public bool OneIn(int count) => Random.Next(count) == 0;
+
+    /// <summary>Whether to use a feature this time.</summary>
+    public bool Uses(Feature feature, int oneIn) => Has(feature) && OneIn(oneIn);
+
+    public T Pick<T>(params IReadOnlyList<T> values) => values[Random.Next(values.Count)];
+
+    /// <summary>Returns a name that no other object has.</summary>
+    public string NewName(string prefix) => $"{prefix}{++_lastNumber}";
+
+    public Task WaitAsync(TimeSpan delay)
+    {
+        var time = Time;
+        return Task.Delay(delay, time, CancellationToken.None);
+    }
+
+    public Task PauseAsync(int minMs, int maxMs) => WaitAsync(TimeSpan.FromMilliseconds(Random.Next(minMs, maxMs)));
+
+    public IClient ClientFor(string method) => Pick([.. Clients.Where(client => client.Supports(method))]);
+
+    /// <summary>Makes and records one call, by default through a random client.</summary>
+    /// <param name="method">Default: the method that the request is named after.</param>
+    public Task<Call> CallAsync(IMessage request, IClient? client = null, string? method = null)
+    {
+        method ??= request.Descriptor.Name[..^"Request".Length];
+        client ??= ClientFor(method);
+        request.Descriptor.FindFieldByName("namespace")?.Accessor.SetValue(request, Namespace);
+        return History.CallAsync(client.Name, method, request, () => client.CallAsync(method, request));
+    }
+
+    /// <summary>Repeats an idempotent call until it has a definite reply.</summary>
+    /// <exception cref="TimeoutException">The cluster stays unavailable.</exception>
+    public async Task<Call> RetryAsync(IMessage request, string? method = null)
+    {
+        for (var start = History.Now(); History.Now() - start < UnavailableMax; await WaitAsync(RetryPause))
+        {
+            if (await CallAsync(request, Clients[0], method) is { Reply.IsDefinite: true } call)
+            {
+                return call;
+            }
+        }
+
+        throw new TimeoutException($"The cluster did not respond for {UnavailableMax} to {request}.");
+    }
+
+    /// <summary>Like <see cref="RetryAsync"/>, for a request that has no reason to be rejected.</summary>
+    public async Task<T> RequireAsync<T>(IMessage request, string? method = null)
+        where T : class, IMessage => await RetryAsync(request, method) is var call && call.Response is T response
+            ? response
+            : throw new InvalidOperationException($"Unexpected rejection: {call.Describe()}");
+}

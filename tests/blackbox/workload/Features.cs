@@ -1,0 +1,36 @@
+namespace Sched.Tests.BlackBox;
+
+/// <summary>
+/// What a workload may use. Each seed enables a random subset, because features that are always present hide each
+/// other's bugs: see Groce et al., "Swarm Testing" (2012).
+/// </summary>
+internal enum Feature
+{
+    Delays,
+    FarDueTimes,
+    UniqueKeys,
+    AtMostOnce,
+    SingleAttempt,
+    RunTimeouts,
+    StartDeadlines,
+    FollowUps,
+    Retries,
+    Failures,
+    Snoozes,
+    SlowHandlers,
+    Bursts,
+    Resubmits,
+    Cancels,
+    Moves,
+    Reschedules,
+    Requeues,
+    Batches,
+    Quotas,
+    Schedules,
+    OtherFireTimes,
+    FixedDelays,
+    Calendars,
+    SchedulePauses,
+    ScheduleDeletes,
+    Pings,
+}

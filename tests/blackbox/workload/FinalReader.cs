@@ -1,0 +1,102 @@
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>Waits until nothing is left to run, and then reads every job, batch and schedule.</summary>
+internal sealed class FinalReader(Application app, IEnumerable<string> batches, IEnumerable<string> schedules)
+{
+    private const int ConcurrentReads = 16;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    // The time in which the cluster must finish its work. A job that is due later than this may keep waiting.
+    private static readonly TimeSpan SettleTimeout = TimeSpan.FromMinutes(4);
+
+    /// <summary>Returns null if the cluster came to rest, and otherwise what kept it busy.</summary>
+    public async Task<string?> ReadAsync()
+    {
+        string? activity = null;
+        for (var deadline = app.History.Now() + SettleTimeout; app.History.Now() < deadline; await app.WaitAsync(Interval))
+        {
+            if ((activity = await FindActivityAsync()) is not null)
+            {
+                continue;
+            }
+
+            // The reads are consistent with each other only if nothing changed while they ran.
+            var before = await ListAsync();
+            await ReadAllAsync(before);
+            await app.WaitAsync(Interval);
+            if ((await ListAsync()).Select(StateOf).Except(before.Select(StateOf)).FirstOrDefault() is not { } changed)
+            {
+                return null;
+            }
+
+            activity = $"{changed} during the final reads.";
+        }
+
+        await ReadAllAsync(await ListAsync());
+        return activity;
+    }
+
+    private static string StateOf(Job job) => $"{job.Spec.Id} became {job.State} in attempt {job.Attempts}";
+
+    private async Task<string?> FindActivityAsync()
+    {
+        var queues = (await app.RequireAsync<ListQueuesResponse>(new ListQueuesRequest())).Queues;
+        if (queues.Any(static queue => queue.Name == PingActor.Queue && queue.Ready + queue.Leased > 0))
+        {
+            // The external job has stopped.
+            var filter = new JobFilter { Queue = PingActor.Queue, States = { JobState.Ready, JobState.Leased } };
+            foreach (var job in await ListAsync(filter))
+            {
+                await app.RetryAsync(new CancelJobsRequest { Ids = { job.Spec.Id }, Force = true });
+            }
+        }
+
+        var soon = app.History.Now() + SettleTimeout;
+        var scheduled = new JobFilter { States = { JobState.Scheduled } };
+        return queues.FirstOrDefault(static queue => queue.Leased > 0 || queue.Ready > queue.Throttled) is { } busy
+                ? $"The queue '{busy.Name}' has {busy.Ready} ready and {busy.Leased} leased jobs."
+            : app.History.Now() - app.History.LastHandlerEnd() < LeaseRules.AckTimeMax ? "Handlers are running."
+            : app.Outboxes is [var outbox, ..] && !await outbox.IsDrainedAsync() ? "The outbox is not empty."
+            : (await ListAsync(scheduled)).FirstOrDefault(job => job.DueAt.ToDateTimeOffset() < soon) is { } due
+                ? $"{due.Spec.Id} is due at {due.DueAt}."
+            : null;
+    }
+
+    private async Task<Job[]> ListAsync(JobFilter? filter = null)
+    {
+        var (jobs, token) = (new List<Job>(), "");
+        do
+        {
+            var page = await app.RequireAsync<ListJobsResponse>(
+                new ListJobsRequest { Filter = filter, PageSize = 200, PageToken = token });
+            jobs.AddRange(page.Jobs);
+            token = page.NextPageToken;
+        }
+        while (token.Length > 0);
+        return [.. jobs.OrderBy(static job => job.Spec.Id, StringComparer.Ordinal)];
+    }
+
+    // Reads batches before jobs, so that a job that is found proves that its batch was still needed.
+    private async Task ReadAllAsync(Job[] listed)
+    {
+        foreach (var name in batches)
+        {
+            await app.RetryAsync(new GetBatchRequest { Name = name });
+        }
+
+        foreach (var name in schedules)
+        {
+            await app.RetryAsync(new GetScheduleRequest { Name = name });
+            await app.RetryAsync(new ListScheduleChangesRequest { Name = name, PageSize = 1_000 });
+        }
+
+        var ids = app.History.JobIds().Union(listed.Select(static job => job.Spec.Id)).ToArray();
+        foreach (var chunk in ids.Chunk(ConcurrentReads))
+        {
+            await Task.WhenAll(chunk.Select(id => app.RetryAsync(new GetJobRequest { Id = id })));
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>Submits, changes and reads jobs and batches. Each loop awaits one call before it makes the next.</summary>
+internal sealed class JobActor(Application app, JobGenerator generator)
+{
+    // Changes go to one of this many newest jobs, because older jobs have usually finished.
+    private const int RecentJobs = 12;
+    private const int BurstJobs = 16;
+
+    private readonly List<(JobSpec Job, IClient Client)> _submitted = [];
+    private readonly HashSet<IClient> _haveSplit = [];
+    private int _firstOfRound;
+
+    public List<string> Batches { get; } = [];
+
+    /// <summary>Call this after a jump in time. An expired job ID would create a new job, unless it is in a batch.</summary>
+    public void BeginRound() => _firstOfRound = _submitted.Count;
+
+    public async Task RunAsync()
+    {
+        while (app.IsBusy)
+        {
+            await (_submitted.Count == 0 ? SubmitAsync([generator.NewJob()]) : app.Random.Next(20) switch
+            {
+                < 3 => SubmitAsync([.. Enumerable.Range(0, app.Random.Next(2, 7)).Select(_ => generator.NewJob())]),
+                3 when app.Uses(Feature.Bursts, 2) => SubmitBurstAsync(),
+                4 when app.Has(Feature.Batches) => SubmitBatchAsync(),
+                5 when app.Has(Feature.Resubmits) => ResubmitAsync(),
+                < 10 => ChangeAsync(app.Pick([.. _submitted.TakeLast(RecentJobs)]).Job),
+                _ => SubmitAsync([generator.NewJob()]),
+            });
+            await app.PauseAsync(20, 700);
+        }
+    }
+
+    /// <summary>Reads the newest jobs through all clients, without waiting for a node that does not respond.</summary>
+    public async Task ReadAsync()
+    {
+        var reads = new List<Task>();
+        for (; app.IsBusy; await app.PauseAsync(50, 600))
+        {
+            reads.AddRange(_submitted.TakeLast(3).Take(1)
+                .Select(each => app.CallAsync(new GetJobRequest { Id = Observations.IdOf(each.Job) })));
+        }
+
+        await Task.WhenAll(reads);
+    }
+
+    /// <summary>Requeues or cancels some of the failed jobs, like an operator.</summary>
+    public async Task RepairAsync()
+    {
+        for (; app.IsBusy; await app.PauseAsync(500, 3_000))
+        {
+            var filter = new JobFilter { States = { JobState.Dead, JobState.Unknown } };
+            var page = await app.CallAsync(new ListJobsRequest { Filter = filter }, app.Clients[0]);
+            foreach (var job in (page.Response as ListJobsResponse)?.Jobs ?? [])
+            {
+                if (job.Spec.Queue == Queues.Outbox || !app.OneIn(job.Spec.Queue == Queues.Block ? 2 : 10))
+                {
+                    continue;
+                }
+
+                await app.CallAsync(app.Has(Feature.Requeues) && !app.OneIn(4)
+                    ? new RequeueJobsRequest { Ids = { job.Spec.Id }, AllowDuplicateRun = !app.OneIn(4) }
+                    : new CancelJobsRequest { Ids = { job.Spec.Id } });
+            }
+        }
+    }
+
+    // Repeats the jobs that have no definite result, as an application does.
+    private async Task SubmitAsync(JobSpec[] jobs, IClient? client = null)
+    {
+        client ??= app.ClientFor(nameof(JobService.JobServiceBase.SubmitJobs));
+        _submitted.AddRange(jobs.Where(static job => job.Queue != Queues.Filler).Select(job => (job, client)));
+        for (var tries = 0; tries < 3 && jobs.Length > 0; tries++)
+        {
+            var call = await app.CallAsync(new SubmitJobsRequest { Jobs = { jobs } }, client);
+            jobs = call.Reply.Rejection is not null ? []
+                : [.. jobs.Where((_, index) => new Submission(call, index).Result is null or { ResultCase: 0 })];
+        }
+    }
+
+    // Many similar jobs, which workers prefetch. Once per client, the call is too large for one request.
+    private Task SubmitBurstAsync()
+    {
+        var client = app.ClientFor(nameof(JobService.JobServiceBase.SubmitJobs));
+        var first = generator.NewJob();
+        (first.Unique, first.OnSuccess, first.OnDead) = (null, null, null);
+        List<JobSpec> jobs = [.. Enumerable.Range(0, BurstJobs).Select(_ => new JobSpec(first) { Id = app.NewName("job-") })];
+        var filler = new JobSpec(generator.NewBasic(Queues.Filler)) { Delay = JobGenerator.Ms(1L << 34) };
+        jobs.InsertRange(
+            BurstJobs / 2,
+            Enumerable.Range(0, _haveSplit.Add(client) ? Math.Max(0, client.JobsToSplit - (BurstJobs / 2)) : 0)
+                .Select(_ => new JobSpec(filler) { Id = app.NewName("filler-") }));
+        return SubmitAsync([.. jobs], client);
+    }
+
+    private async Task SubmitBatchAsync()
+    {
+        var name = app.NewName("batch-");
+        JobSpec[] jobs = [.. Enumerable.Range(0, app.Random.Next(1, 4)).Select(_ => new JobSpec(generator.NewJob()) { Batch = name })];
+        var opened = await app.RetryAsync(new OpenBatchRequest
+        {
+            Name = name,
+            OnSuccess = generator.NewFollowUp(Labels.OnBatchSuccess, jobs[0].Queue),
+            OnFinish = generator.NewFollowUp(Labels.OnBatchFinish, jobs[0].Queue),
+        });
+        if (opened.Response is null)
+        {
+            return;
+        }
+
+        Batches.Add(name);
+        await SubmitAsync(jobs);
+        await app.RetryAsync(
+            app.Uses(Feature.Cancels, 6) ? new CancelBatchRequest { Name = name } : new CloseBatchRequest { Name = name });
+    }
+
+    private Task ResubmitAsync()
+    {
+        (JobSpec Job, IClient Client)[] known =
+            [.. _submitted.Where((each, index) => each.Job.Batch.Length > 0 || index >= _firstOfRound)];
+        return known.Length > 0 && app.Pick(known) is var (job, client)
+            ? app.CallAsync(new SubmitJobsRequest { Jobs = { job } }, client)
+            : Task.CompletedTask;
+    }
+
+    private Task ChangeAsync(JobSpec job)
+    {
+        var id = Observations.IdOf(job);
+        return app.Random.Next(4) switch
+        {
+            0 when app.Has(Feature.Cancels) => app.CallAsync(job.Unique is { } unique && app.OneIn(2)
+                ? new CancelByKeyRequest { Key = unique.Key }
+                : new CancelJobsRequest { Ids = { id }, Force = app.OneIn(3) }),
+            1 when app.Has(Feature.Moves) =>
+                app.CallAsync(new MoveJobsRequest { Ids = { id }, Queue = app.Pick(Queues.Shared) }),
+            2 when app.Has(Feature.Reschedules) => app.CallAsync(
+                new RescheduleJobsRequest { Ids = { id }, Delay = JobGenerator.Ms(app.Random.Next(3) * 1_000) }),
+            3 when app.Has(Feature.Requeues) => app.CallAsync(new RequeueJobsRequest { Ids = { id } }),
+            _ => Task.CompletedTask,
+        };
+    }
+}

@@ -1,0 +1,95 @@
+using Google.Protobuf.WellKnownTypes;
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>Generates jobs whose options are chosen independently, so that every combination occurs.</summary>
+internal sealed class JobGenerator(Application app)
+{
+    // Keys are replaced after this many jobs, so that one blocked key does not hold back the rest of the workload.
+    private const int JobsPerKeySet = 20;
+
+    private int _jobs;
+
+    public static Duration Ms(long ms) => Duration.FromTimeSpan(TimeSpan.FromMilliseconds(ms));
+
+    /// <summary>A job that only its queue and its script define.</summary>
+    public JobSpec NewBasic(string queue) => new()
+    {
+        Type = Script.Type,
+        Queue = queue,
+        ContentType = "application/json",
+        Payload = new Script([NewStep(maySnooze: false), .. app.OneIn(2) ? [NewStep(maySnooze: true)] : Array.Empty<ScriptStep>()])
+            .ToPayload(),
+    };
+
+    public string NewKey() => $"key-{_jobs++ / JobsPerKeySet}-{app.Random.Next(2)}";
+
+    public JobSpec NewJob()
+    {
+        var job = NewWithOptions(app.Pick(Queues.Shared), depth: 0);
+        (job.Id, job.Key) = (app.NewName("job-"), app.OneIn(5) ? "" : NewKey());
+        if (app.Uses(Feature.FarDueTimes, 15))
+        {
+            job.Delay = Duration.FromTimeSpan(TimeSpan.FromDays(app.Random.Next(1, 40)));
+        }
+        else if (app.Uses(Feature.Delays, 6))
+        {
+            // Round times give several jobs the same due time.
+            job.Due = Timestamp.FromDateTimeOffset(
+                DateTimeOffset.FromUnixTimeSeconds(app.History.Now().ToUnixTimeSeconds() + app.Random.Next(3)));
+        }
+
+        if (app.Uses(Feature.UniqueKeys, 3))
+        {
+            job.Unique = new UniqueKey
+            {
+                Key = $"unique-{job.Key}",
+                Scope = app.OneIn(4) ? UniqueScope.WhilePending : UniqueScope.WhileActive,
+                OnConflict = app.OneIn(4) ? app.Pick(UniqueConflict.Reject, UniqueConflict.Replace) : UniqueConflict.Latest,
+            };
+        }
+
+        return job;
+    }
+
+    /// <summary>A follow-up. It inherits its parent's key, and usually has its queue.</summary>
+    public JobSpec NewFollowUp(string role, string parentQueue, int depth = 1)
+    {
+        var job = NewWithOptions(app.OneIn(4) ? app.Pick(Queues.Shared) : parentQueue, depth);
+        job.Labels[Labels.Role] = role;
+        return job;
+    }
+
+    private JobSpec NewWithOptions(string queue, int depth)
+    {
+        var job = NewBasic(queue);
+        job.Priority = app.OneIn(4) ? app.Random.Next(8) : 3;
+        job.Delivery = app.Uses(Feature.AtMostOnce, 3) ? Delivery.AtMostOnce : Delivery.Unspecified;
+        job.Retry = app.Uses(Feature.SingleAttempt, 3) ? new RetryPolicy { MaxAttempts = 1 } : null;
+        job.RunTimeout = app.Uses(Feature.RunTimeouts, 3) ? Ms(1_000) : null;
+        job.StartDeadline = app.Uses(Feature.StartDeadlines, 6) ? Ms(app.Random.Next(20, 2_000)) : null;
+        if (app.Uses(Feature.Delays, 5))
+        {
+            job.Delay = Ms(app.Random.Next(1, 2_500));
+        }
+
+        var oneIn = 3 << depth;
+        job.OnSuccess = depth < 2 && app.Uses(Feature.FollowUps, 2 * oneIn)
+            ? NewFollowUp(Labels.OnSuccess, queue, depth + 1)
+            : null;
+        job.OnDead = depth < 2 && app.Uses(Feature.FollowUps, oneIn) ? NewFollowUp(Labels.OnDead, queue, depth + 1) : null;
+        return job;
+    }
+
+    // A slow handler outlasts the lease deadline of a job with a run timeout.
+    private ScriptStep NewStep(bool maySnooze)
+    {
+        var outcome = app.Uses(Feature.Retries, 5) ? HandlerOutcome.Retry
+            : app.Uses(Feature.Failures, 6) ? HandlerOutcome.Fail
+            : maySnooze && app.Uses(Feature.Snoozes, 3) ? HandlerOutcome.Snooze
+            : HandlerOutcome.Success;
+        return new ScriptStep(
+            $"{outcome}", app.Uses(Feature.SlowHandlers, 8) ? app.Random.Next(500, 3_500) : app.Random.Next(100));
+    }
+}

@@ -1,0 +1,63 @@
+using Sched.V1;
+
+namespace Sched.Tests.BlackBox;
+
+/// <summary>A random application. It runs in rounds, each of which ends with reads of everything.</summary>
+internal sealed class Workload
+{
+    private readonly Application _app;
+    private readonly JobGenerator _generator;
+    private readonly JobActor _jobs;
+    private readonly ScheduleActor[] _schedules;
+    private readonly FinalReader _reader;
+    private PingActor? _pings;
+
+    public Workload(Application app)
+    {
+        (_app, _generator) = (app, new JobGenerator(app));
+        _jobs = new JobActor(app, _generator);
+        _schedules = app.Has(Feature.Schedules) ? [new(app, _generator, "first"), new(app, _generator, "second")] : [];
+        _pings = app.Ping is { } ping && app.Has(Feature.Pings) ? new PingActor(app, _generator, ping) : null;
+        _reader = new FinalReader(
+            app, _jobs.Batches, [.. _schedules.Select(static each => each.Name), PingActor.Schedule, .. OutboxActor.Schedules]);
+    }
+
+    /// <summary>Creates the namespace and its queues. Call this before a worker can receive one of the jobs.</summary>
+    public async Task PrepareAsync()
+    {
+        // The outbox retries a job that exceeds a quota, and blocked keys can keep the namespace full forever.
+        var limits = !_app.Has(Feature.Quotas) || _app.Outboxes.Count > 0 ? null
+            : _app.OneIn(3) ? new NamespaceLimits { Submits = 3 }
+            : new NamespaceLimits { Jobs = _app.Random.Next(4, 30) };
+        await _app.RequireAsync<PutNamespaceResponse>(new PutNamespaceRequest { Name = _app.Namespace, Limits = limits });
+        foreach (var queue in Queues.Shared.Append(Queues.Outbox).Append(PingActor.Queue))
+        {
+            await _app.RequireAsync<PutQueueResponse>(new PutQueueRequest
+            {
+                Name = queue,
+                Retry = new RetryPolicy { MaxAttempts = Queues.MaxAttempts, Delays = { JobGenerator.Ms(200) } },
+                Ordering = Queues.OrderingOf(queue),
+            });
+        }
+    }
+
+    /// <summary>
+    /// Makes calls until the given time, by which all faults must have ended. Returns null if the cluster comes to
+    /// rest afterwards, and otherwise what keeps it busy.
+    /// </summary>
+    public async Task<string?> RunRoundAsync(DateTimeOffset until)
+    {
+        _app.BusyUntil = until;
+        _jobs.BeginRound();
+        await Task.WhenAll(
+        [
+            _jobs.RunAsync(), _jobs.RunAsync(), _jobs.ReadAsync(), _jobs.RepairAsync(),
+            .. _schedules.Select(static schedule => schedule.RunAsync()),
+            _pings?.RunAsync() ?? Task.CompletedTask,
+            _app.Outboxes.Count > 0 ? new OutboxActor(_app, _generator).RunAsync() : Task.CompletedTask,
+        ]);
+        _pings = null;
+        await _app.WaitAsync(LeaseRules.AckTimeMax);
+        return await _reader.ReadAsync();
+    }
+}

@@ -1,0 +1,170 @@
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Sched.Tests.BlackBox;
+using Sched.Tests.Simulator.Clock;
+using Sched.V1;
+using Sched.Wire.Api;
+
+namespace Sched.Tests.Simulator.Actors;
+
+/// <summary>
+/// A worker that follows the polling protocol of the HTTP API. It keeps its session IDs for life, also after a
+/// suspension. Some of its polls are abandoned, and the network delivers late copies of others.
+/// </summary>
+internal sealed class PollingWorker(World world, Process process, History history) : IWorkerActor
+{
+    private const int SlotsPerQueue = 2;
+
+    private static readonly TimeSpan SessionTtl = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PollWait = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
+
+    private readonly ScriptedHandler _handler = new(history, process, SlotsPerQueue * Queues.Shared.Length);
+    private readonly SeededRandom _random = new(world.Options.Seed, $"{process.FullName}/polls");
+    private readonly CancellationTokenSource _stop = new();
+
+    public Process Process => process;
+
+    public void Start(Action stopped) => world.Run(process, async () =>
+    {
+        await Task.WhenAll(Queues.Shared.Select(PollAsync));
+        stopped();
+    });
+
+    public void Stop() => _stop.Cancel();
+
+    private async Task PollAsync(string queue)
+    {
+        // A lease is held until its ack has a response.
+        var (session, held) = ($"{_random.Next():x16}{_random.Next():x16}", new Dictionary<string, Task>());
+        while (!_stop.IsCancellationRequested)
+        {
+            held = held.Where(static each => !each.Value.IsCompletedSuccessfully).ToDictionary();
+            if (held.Count >= SlotsPerQueue)
+            {
+                await await Task.WhenAny(held.Values);
+                continue;
+            }
+
+            var request = new PollJobsRequest
+            {
+                Queue = queue,
+                Session = session,
+                Worker = process.FullName,
+                Max = SlotsPerQueue - held.Count,
+                Wait = Duration.FromTimeSpan(PollWait),
+                SessionTtl = Duration.FromTimeSpan(SessionTtl),
+                HeldLeases = { held.Keys },
+            };
+            if (!world.IsHealed && _random.Happens(1, 3))
+            {
+                world.Run(process, () => SendCopyAsync(request));
+            }
+
+            var isAbandoned = !world.IsHealed && _random.Happens(1, 6);
+            var (response, _) = await SendAsync(request, isAbandoned ? Moment() : PollWait + CallTimeout);
+            foreach (var job in response?.Jobs ?? [])
+            {
+                held.Add(job.Lease, RunAsync(job, queue));
+            }
+
+            await WaitAsync(response is null ? RetryPause : TimeSpan.Zero);
+        }
+
+        await Task.WhenAll(held.Values);
+    }
+
+    // Nobody reads the copy's response, and its connection usually closes while the leader handles it.
+    private async Task SendCopyAsync(PollJobsRequest request)
+    {
+        await WaitAsync(TimeSpan.FromMilliseconds(_random.Below(_random.Happens(1, 2) ? 20 : 5_000)));
+        await SendAsync(request, _random.Happens(1, 4) ? PollWait : Moment());
+    }
+
+    private TimeSpan Moment() => TimeSpan.FromMicroseconds(_random.Below(_random.Happens(3, 4) ? 3_000 : 100_000));
+
+    private async Task RunAsync(LeasedJob job, string queue)
+    {
+        if (job.Cancelling)
+        {
+            await AckAsync(new AckLeaseRequest { Lease = job.Lease, Retry = "Cancelled." });
+            return;
+        }
+
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        var run = _handler.Begin(job.Id, queue, job.FencingToken, job.Attempt);
+        world.Run(process, () => RenewAsync(job.Lease, run, stop));
+        var outcome = await _handler.RunAsync(run, job.Payload.Memory, stop.Token);
+        run.AckRejection = await AckAsync(outcome switch
+        {
+            HandlerOutcome.Success => new() { Lease = job.Lease, Success = ByteString.Empty },
+            HandlerOutcome.Fail => new() { Lease = job.Lease, Fail = "Never." },
+            HandlerOutcome.Snooze => new() { Lease = job.Lease, Snooze = Duration.FromTimeSpan(Script.SnoozeTime) },
+            HandlerOutcome.Stopped when _stop.IsCancellationRequested => new() { Lease = job.Lease, Release = true },
+            _ => new AckLeaseRequest { Lease = job.Lease, Retry = "Not now." },
+        });
+        run.SuccessAccepted = outcome == HandlerOutcome.Success && run.AckRejection is null ? history.Now() : null;
+    }
+
+    private async Task RenewAsync(string lease, HandlerRun run, CancellationTokenSource stop)
+    {
+        await WaitAsync(HeartbeatInterval);
+        for (; run.Outcome is null; await WaitAsync(HeartbeatInterval))
+        {
+            var sent = history.Now();
+            var (response, rejection) = await SendAsync(new AckLeaseRequest { Lease = lease, Heartbeat = true });
+            run.LastRenewal = response is { Cancelling: false } ? sent : run.LastRenewal;
+            if (run.Outcome is null && (rejection is not null || response is { Cancelling: true }))
+            {
+                stop.Cancel();
+            }
+        }
+    }
+
+    // Returns the reason for a rejection; null if the ack was accepted.
+    private async Task<string?> AckAsync(AckLeaseRequest ack)
+    {
+        while (true)
+        {
+            if (await SendAsync(ack) is var (response, rejection) && (response is not null || rejection is not null))
+            {
+                return rejection;
+            }
+
+            await WaitAsync(RetryPause);
+        }
+    }
+
+    private Task<(PollJobsResponse?, string?)> SendAsync(PollJobsRequest request, TimeSpan timeout) =>
+        CallAsync((node, token) => node.PollJobsAsync(request, cancellationToken: token), timeout);
+
+    private Task<(AckLeaseResponse?, string?)> SendAsync(AckLeaseRequest request) =>
+        CallAsync((node, token) => node.AckLeaseAsync(request, cancellationToken: token), CallTimeout);
+
+    // Calls a random node, like a load balancer. Returns the response, the reason for a rejection, or neither.
+    private async Task<(T?, string?)> CallAsync<T>(
+        Func<WorkerService.WorkerServiceClient, CancellationToken, AsyncUnaryCall<T>> start, TimeSpan timeout)
+        where T : class
+    {
+        var node = world.Network.Connect(process, SchedNode.ApiOf(_random.Below(world.Options.AllNodes) + 1));
+        using var limit = new CancellationTokenSource(timeout, process.Clock);
+        try
+        {
+            return (await start(new WorkerService.WorkerServiceClient(node), limit.Token).ResponseAsync, null);
+        }
+        catch (RpcException error)
+        {
+            var isTransient = error.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.ResourceExhausted;
+            return (null, isTransient ? null : ErrorTrailer.Read(error)?.Reason ?? throw error);
+        }
+    }
+
+    private Task WaitAsync(TimeSpan delay)
+    {
+        var time = process.Clock;
+        return Task.Delay(delay, time, CancellationToken.None);
+    }
+}
