@@ -111,13 +111,13 @@ public sealed partial class SchedClient
         return new PreparedOperation(bytes);
     }
 
-    // Returns the operation's message with its version, or null for corrupt data.
+    // Returns the operation's message with its headers and version, or null for corrupt data.
     private static IMessage? TryParse(PreparedOperation operation)
     {
         try
         {
             return operation.Bytes.Span is [var kind, .. var rest]
-                ? WithVersion(Parse((OperationKind)kind, rest), operation.Version)
+                ? WithVersion(WithHeaders(Parse((OperationKind)kind, rest), operation.Headers), operation.Version)
                 : null;
         }
         catch (InvalidProtocolBufferException)
@@ -134,6 +134,19 @@ public sealed partial class SchedClient
         OperationKind.DeleteSchedule => V1.ChangeSchedulesRequest.Parser.ParseFrom(bytes),
         _ => null,
     };
+
+    private static IMessage? WithHeaders(IMessage? message, IReadOnlyDictionary<string, string>? headers)
+    {
+        if (message is V1.JobSpec job && headers is not null)
+        {
+            foreach (var (name, value) in headers)
+            {
+                job.Headers[name] = value;
+            }
+        }
+
+        return message;
+    }
 
     private static IMessage? WithVersion(IMessage? message, long version)
     {

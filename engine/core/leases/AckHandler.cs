@@ -167,7 +167,7 @@ internal sealed class AckHandler(
             queues.NoteRunTime(queues[runs[slot].Queue], _runUs);
             moves.Finish(slot, RunState.Succeeded, item.Detail, runMs: item.RunMs);
         }
-        else if (runs[slot].IsCancelling)
+        else if (runs[slot].IsCancelling || item.AckType == AckType.Cancel)
         {
             moves.Finish(slot, RunState.Cancelled, item.Detail, runMs: item.RunMs);
         }
@@ -218,16 +218,15 @@ internal sealed class AckHandler(
     }
 
     /// <summary>
-    /// Handles the first ack for an expired lease. A success or permanent failure still finishes the run. Any other ack
-    /// only stores its error message, because the run will be retried anyway.
+    /// Handles the first ack for an expired lease. A success, permanent failure or cancel still finishes the run. Any
+    /// other ack only stores its error message, because the run will be retried anyway.
     /// </summary>
     private void AckLate(int slot, in AckItem item)
     {
         Invariant.Holds(runs[slot].State is RunState.Scheduled or RunState.Ready);
-        if (item.AckType is AckType.Success or AckType.Fail)
+        if (item.AckType.FinalState() is { } state)
         {
             Record(slot, item.AckType);
-            var state = item.AckType == AckType.Success ? RunState.Succeeded : RunState.Dead;
             moves.Finish(slot, state, item.Detail, runMs: item.RunMs);
         }
         else if (reads.TryGetAttempt(item.Token, out var attempt))
@@ -256,8 +255,8 @@ internal sealed class AckHandler(
         }
 
         // The run's last lease expired without an ack, so the run was marked Dead (or Unknown, if it is at-most-once).
-        // This late ack reports what really happened, so it decides whether the run is Succeeded or Dead.
-        var state = item.AckType == AckType.Success ? RunState.Succeeded : RunState.Dead;
+        // This late ack reports what really happened, so it decides the run's state.
+        var state = item.AckType.FinalState() ?? RunState.Dead;
         if (state != end.State)
         {
             var runMs = item.RunMs > 0 ? item.RunMs : end.RunMs;

@@ -9,6 +9,15 @@ internal static class AckTypeExtensions
         public bool IsInDoubt => end is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
     }
 
+    /// <summary>The state in which the ack finishes a run; null if the ack asks for another lease.</summary>
+    public static RunState? FinalState(this AckType ackType) => ackType switch
+    {
+        AckType.Success => RunState.Succeeded,
+        AckType.Fail => RunState.Dead,
+        AckType.Cancel => RunState.Cancelled,
+        _ => null,
+    };
+
     /// <summary>
     /// Returns true, and the attempt outcome to record, if the ack ends the lease and the run is retried. Returns false
     /// for acks that finish the run.

@@ -34,6 +34,9 @@ public enum AckType : byte
 
     /// <summary>This worker has no handler for the job type.</summary>
     UnsupportedType = 5,
+
+    /// <summary>The job is no longer needed.</summary>
+    Cancel = 6,
 }
 
 /// <summary>How a lease ended without finishing its run. The values are persisted.</summary>

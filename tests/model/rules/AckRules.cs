@@ -129,6 +129,7 @@ internal sealed class AckRules(ModelState state)
                 _quarantines.NoteSuccess(run);
                 state.Finish(run, RunState.Succeeded, detail: item.Detail, runMs: item.RunMs);
                 break;
+            case AckType.Cancel:
             case var _ when run.IsCancelling:
                 state.Finish(run, RunState.Cancelled, detail: item.Detail, runMs: item.RunMs);
                 break;
@@ -162,14 +163,15 @@ internal sealed class AckRules(ModelState state)
         }
     }
 
-    // Applies an ack that arrives after its lease expired. A success still counts, a permanent failure finishes the
-    // run, and any other ack only records the error. For an at-most-once run, every ack except a success fails the run.
+    // Applies an ack that arrives after its lease expired. A success still counts, a permanent failure or a cancel
+    // finishes the run, and any other ack only records the error, or fails an at-most-once run.
     private void AckLate(ModelRun run, AckItem item)
     {
         var ends = item.AckType switch
         {
             AckType.Success => RunState.Succeeded,
             AckType.Fail => RunState.Dead,
+            AckType.Cancel => RunState.Cancelled,
             _ => run.State == RunState.Unknown ? RunState.Dead : run.State,
         };
         if (ends != run.State)

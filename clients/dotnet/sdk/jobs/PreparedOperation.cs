@@ -6,4 +6,11 @@ namespace Sched.Sdk;
 /// Orders the operations on one unique key or schedule name: the cluster ignores an operation whose version is not
 /// higher than the last. A job with a version needs <see cref="UniqueConflict.Latest"/>. Default: 0, unordered.
 /// </param>
-public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version = 0);
+public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version = 0)
+{
+    /// <summary>
+    /// Headers that are added to a job when it is sent, for facts that were unknown when it was prepared. They are part
+    /// of the job's content. Other operations ignore them. Default: none.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? Headers { get; init; }
+}

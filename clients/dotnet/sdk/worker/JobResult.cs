@@ -61,6 +61,10 @@ public sealed class JobResult
     /// <param name="reason">A human-readable reason, truncated to 5 KiB.</param>
     public static JobResult Fail(string reason) => new(JobResultKind.Fail, reason);
 
+    /// <summary>The job is no longer needed: it is cancelled, and none of its follow-ups is submitted.</summary>
+    /// <param name="reason">A human-readable reason for <see cref="JobInfo.Error"/>, truncated to 5 KiB.</param>
+    public static JobResult Cancel(string reason) => new(JobResultKind.Cancel, reason);
+
     /// <summary>
     /// The attempt failed. The job is retried according to its <see cref="RetryPolicy"/>, or becomes dead if no
     /// attempts remain.

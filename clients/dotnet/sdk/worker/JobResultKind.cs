@@ -22,4 +22,7 @@ public enum JobResultKind
     /// The worker cannot run the job, usually because it has no handler for the type. The job waits for another worker.
     /// </summary>
     UnsupportedType,
+
+    /// <summary>The job is no longer needed. It is cancelled.</summary>
+    Cancel,
 }

@@ -173,6 +173,7 @@ internal sealed class PendingAcks
         {
             JobResultKind.Success => V1.AckKind.AckSuccess,
             JobResultKind.Fail => V1.AckKind.AckFail,
+            JobResultKind.Cancel => V1.AckKind.AckCancel,
             JobResultKind.Snooze => V1.AckKind.AckSnooze,
             JobResultKind.UnsupportedType => V1.AckKind.AckUnsupportedType,
             _ => V1.AckKind.AckRetry,

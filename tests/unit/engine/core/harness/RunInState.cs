@@ -46,7 +46,7 @@ internal sealed class RunInState : IDisposable
     /// <summary>All events, in the order in which state-table.txt lists them.</summary>
     public static string[] Happenings { get; } =
     [
-        "due", "grant to another", "success", "retry", "fail", "snooze", "unsupported type",
+        "due", "grant to another", "success", "retry", "fail", "snooze", "unsupported type", "cancel ack",
         "success with another token", "fail with another token", "success without a token",
         "success of another session", "release", "release when started", "release with another token",
         "expiry", "expiry when started", "lease deadline", "start deadline",
@@ -69,6 +69,7 @@ internal sealed class RunInState : IDisposable
         "fail" => Ack(Current, AckType.Fail),
         "snooze" => Ack(Current, AckType.Snooze),
         "unsupported type" => Ack(Current, AckType.UnsupportedType),
+        "cancel ack" => Ack(Current, AckType.Cancel),
         "success with another token" => Ack(Other, AckType.Success),
         "fail with another token" => Ack(Other, AckType.Fail),
         "success without a token" => Ack(FencingToken.None, AckType.Success),
