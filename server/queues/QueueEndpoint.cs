@@ -38,6 +38,19 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             return response;
         });
 
+    public override Task<GetQueueOrderingResponse> GetQueueOrdering(
+        GetQueueOrderingRequest request, ServerCallContext context) => node.Scheduler.RunAsync(async () =>
+        {
+            var space = RequestDefaults.Namespace(request.Namespace);
+            ThrowIf(FieldValidator.Name("name", request.Name));
+            var index = await node.Runtime.BarrierAsync(context.CancellationToken);
+            var ordering = node.Host.Read(engine => engine.Namespaces.TryGet(space, out var number)
+                && engine.Queues.TryGet(number, request.Name, out var queue)
+                    ? engine.Queues.Get(queue).Ordering
+                    : KeyOrdering.None);
+            return new GetQueueOrderingResponse { Ordering = (Ordering)(ordering + 1), Revision = index };
+        });
+
     public override Task<PutQueueResponse> PutQueue(PutQueueRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(async () =>
         {

@@ -83,6 +83,7 @@ internal static class HttpExamples
         ("ClaimScheduleSet", """{"namespace": "shop", "set": "app", "build": "b1"}"""),
         ("PauseQueue", """{"namespace": "shop", "name": "other", "note": "for a test"}"""),
         ("ResumeQueue", """{"namespace": "shop", "name": "other"}"""),
+        ("GetQueueOrdering", """{"namespace": "shop", "name": "other"}"""),
         ("GetStats", """{"namespace": "shop", "period": "1h"}"""),
         ("GetKeyBacklog", """{"namespace": "shop", "queue": "other", "key": "acme", "max_keys": 5}"""),
         ("ListWorkers", """{"namespace": "shop", "queue": "other"}"""),
