@@ -7,7 +7,11 @@ namespace Sched.Hosting;
 
 /// <summary>Runs a handler in its own dependency injection scope, as ASP.NET Core does for a web request.</summary>
 internal sealed partial class HandlerScope(
-    IServiceScopeFactory scopes, SchedOptions settings, JobOutputLogger jobOutputLogger, ILogger<HandlerScope> log)
+    IServiceScopeFactory scopes,
+    SchedOptions settings,
+    OutboxVersionCheck versions,
+    JobOutputLogger jobOutputLogger,
+    ILogger<HandlerScope> log)
 {
     // An error quotes its payload, so submitters can cause any number of different errors.
     private const int LoggedErrorsMax = 1_000;
@@ -17,6 +21,11 @@ internal sealed partial class HandlerScope(
 
     public async ValueTask<JobResult> RunAsync(JobEntry entry, JobContext job, CancellationToken cancellationToken)
     {
+        if (await versions.CheckAsync(job, cancellationToken) is { } skipped)
+        {
+            return skipped;
+        }
+
         jobOutputLogger.Begin(job, entry.Handler);
         var scope = scopes.CreateAsyncScope();
         try

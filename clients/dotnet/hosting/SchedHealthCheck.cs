@@ -24,6 +24,10 @@ internal sealed class SchedHealthCheck(SchedClient client, JobCatalog catalog, S
             if (rejected.Count > 0)
             {
                 faults.Add($"The cluster rejected {rejected.Count} outbox jobs. One reason: {rejected.Why}");
+                if (await outbox.CountBlockedAsync(cancellationToken) is > 0 and var blocked)
+                {
+                    faults.Add($"They block {blocked} later jobs of their fairness keys in ordered queues.");
+                }
             }
 
             faults.AddRange(outbox.Databases.Select(static database => database.RelayError).OfType<string>()

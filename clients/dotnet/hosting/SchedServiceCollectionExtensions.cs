@@ -53,6 +53,7 @@ public static class SchedServiceCollectionExtensions
             .AddSingleton(Client)
             .AddSingleton<JobKinds>()
             .AddSingleton<Outbox>()
+            .AddSingleton<OutboxVersionCheck>()
 
             // Transient, so that each instance captures the current request's services.
             .AddTransient<JobFactory>()

@@ -32,6 +32,7 @@ internal sealed class Outbox(
         var key = job.Unique is { OnConflict: UniqueConflict.Latest } unique ? HashOf("job", unique.Key) : null;
         return new OutboxOperation(job.Id!, client.PrepareSubmit(job), key)
         {
+            OrderHash = job.Key is null ? null : HashOf("order", $"{job.Queue}\0{job.Key}"),
             HasGeneratedId = request.Id is null,
             Job = job,
         };
@@ -130,6 +131,11 @@ internal sealed class Outbox(
         return (count, why);
     }
 
+    /// <summary>Returns the number of outbox jobs that wait behind a rejected job in an ordered queue.</summary>
+    public async Task<long> CountBlockedAsync(CancellationToken cancellationToken) =>
+        (await Task.WhenAll(Databases.Select(database =>
+            database.UseAsync(table => table.CountBlockedAsync(cancellationToken), cancellationToken)))).Sum();
+
     public void Dispose()
     {
         foreach (var database in Databases)
@@ -163,18 +169,18 @@ internal sealed class Outbox(
     private static Task<T> RunAsync<T>(Func<Task<T>> call, bool isAsync) =>
         isAsync ? call() : Task.FromResult(Task.Run(call).GetAwaiter().GetResult());
 
-    // Leaves out a key's operations whose earlier write was not rolled back, such as after a lost commit response. The
+    // Returns a key's operations whose earlier write was not rolled back, such as after a lost commit response. The
     // cluster would reject the same job ID with a new version. It drops a repeated job without a version by itself.
-    private static async Task<IEnumerable<OutboxOperation>> UnwrittenAsync(
-        OutboxTable table, List<OutboxOperation> operations, CancellationToken cancellationToken)
+    private static async Task<IEnumerable<OutboxOperation>> WrittenAsync(
+        OutboxTable table, string key, List<OutboxOperation> operations, CancellationToken cancellationToken)
     {
-        if (operations[0].KeyHash is not { } key || operations.TrueForAll(static each => each.Receipt is null))
+        if (operations.TrueForAll(static each => each.Receipt is null))
         {
-            return operations;
+            return [];
         }
 
         var (id, version) = await table.ReadLastOperationAsync(key, cancellationToken);
-        return operations.Skip(operations.FindIndex(each => each.Id == id && each.Receipt?.Version == version) + 1);
+        return operations.Take(operations.FindIndex(each => each.Id == id && each.Receipt?.Version == version) + 1);
     }
 
     private string NewId() => Guid.CreateVersion7(time.GetUtcNow()).ToString();
@@ -207,16 +213,20 @@ internal sealed class Outbox(
                 : RunAsync(() => database.CreateAsync(cancellationToken), isAsync));
         }
 
-        // All transactions lock keys in the same order, which prevents deadlocks. The operations of one key, and those
-        // without a key, stay in order.
-        var keys = operations.GroupBy(static each => each.KeyHash);
+        // The rows are inserted in program order, which an ordered queue keeps. So several keys are locked beforehand,
+        // in the same order in all transactions, which prevents deadlocks.
+        var keys = operations.Where(static each => each.KeyHash is not null).ToLookup(static each => each.KeyHash!);
+        var written = new HashSet<OutboxOperation>();
         foreach (var key in keys.OrderBy(static each => each.Key, StringComparer.Ordinal))
         {
-            foreach (var operation in await UnwrittenAsync(table, [.. key], cancellationToken))
-            {
-                var (position, transactionId, version) = await table.AddAsync(operation, cancellationToken);
-                operation.Receipt = new OutboxReceipt(database, position, transactionId, hasEnded, version);
-            }
+            await (keys.Count > 1 ? table.LockKeyAsync(key.Key, cancellationToken) : Task.CompletedTask);
+            written.UnionWith(await WrittenAsync(table, key.Key, [.. key], cancellationToken));
+        }
+
+        foreach (var operation in operations.Where(each => !written.Contains(each)))
+        {
+            var (position, transactionId, version) = await table.AddAsync(operation, cancellationToken);
+            operation.Receipt = new OutboxReceipt(database, position, transactionId, hasEnded, version);
         }
 
         database.Signal();

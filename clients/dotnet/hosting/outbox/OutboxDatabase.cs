@@ -17,6 +17,9 @@ internal sealed class OutboxDatabase(
 
     public string Namespace => space;
 
+    /// <summary>The database and schema of the outbox table; null until a connection has succeeded.</summary>
+    public string? Schema { get; private set; }
+
     /// <summary>Why the relay's last pass failed to submit all jobs; null if it succeeded.</summary>
     public string? RelayError { get; set; }
 
@@ -96,7 +99,7 @@ internal sealed class OutboxDatabase(
     private async Task<bool> ExistsAsync(OutboxTable table, CancellationToken cancellationToken)
     {
         var (place, exists) = await table.FindAsync(cancellationToken);
-        _places[place.Server] = place;
+        (_places[place.Server], Schema) = (place, place.Schema);
         return exists;
     }
 

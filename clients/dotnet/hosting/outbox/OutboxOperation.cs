@@ -16,6 +16,9 @@ public sealed class OutboxOperation
     /// <summary>Identifies the unique key or schedule whose operations are ordered; null if unordered.</summary>
     internal string? KeyHash { get; }
 
+    /// <summary>Identifies the job's queue and fairness key; null if it has no fairness key.</summary>
+    internal string? OrderHash { get; init; }
+
     internal bool HasGeneratedId { get; init; }
 
     /// <summary>Whether the operation cancels a key's jobs or deletes a schedule.</summary>

@@ -20,11 +20,12 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     // Versions are kept for a day, so an hourly cleanup adds little to the table's size.
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromHours(1);
 
+    private readonly OutboxOrder _order = new(client, database.Namespace);
     private bool _hasBegun;
 
     /// <summary>
     /// Submits the oldest jobs that the cluster has room for, and returns their count. A permanently rejected job stays
-    /// in the table with the reason, and does not block the others.
+    /// in the table with the reason, and blocks only the later jobs of its fairness key in an ordered queue.
     /// </summary>
     /// <exception cref="SchedException">The cluster is not accepting any of the jobs right now.</exception>
     public async Task<int> RelayAsync(CancellationToken cancellationToken)
@@ -87,8 +88,9 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     }
 
     /// <summary>
-    /// Relays one page of rows. If rows must wait for capacity, it continues to the end of the table, because a later
-    /// row may be the cancel that frees it. Returns how many rows were settled, and why others must wait.
+    /// Relays one page of rows. If rows must wait for an earlier row or for capacity, it continues with the next page,
+    /// which may hold other keys, or the cancel that frees capacity. Returns how many rows were settled, and why others
+    /// must wait.
     /// </summary>
     private async Task<(int Count, SchedException? Delay)> SweepAsync(CancellationToken cancellationToken)
     {
@@ -101,7 +103,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             _hasBegun = true;
             (count, after, delay) = (count + page.Settled, page.LastPosition, page.Delay ?? delay);
         }
-        while (page.IsFull && IsOutOfCapacity(delay));
+        while (page.IsFull && (delay is null ? page.Settled < OutboxSql.RowsPerReadMax : IsOutOfCapacity(delay)));
 
         return (count, delay);
     }
@@ -119,9 +121,19 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             return default;
         }
 
-        var delays = await SubmitAsync(table, rows, cancellationToken);
+        // A row that was not accepted stops its fairness key's rows in the later rounds.
+        var (sent, delays, stopped) = (0, new List<SchedException>(), new HashSet<string?>(StringComparer.Ordinal));
+        foreach (var round in await _order.PlanRoundsAsync(table, rows, cancellationToken))
+        {
+            var open = round.Where(row => !stopped.Contains(row.OrderHash)).ToList();
+            var failures = await SubmitAsync(table, open, cancellationToken);
+            stopped.UnionWith(failures.Select(static failure => failure.Row.OrderHash));
+            delays.AddRange(failures.Select(static failure => failure.Error).Where(static error => !IsFinal(error)));
+            sent += open.Count;
+        }
+
         return new Page(
-            rows.Count - delays.Count,
+            sent - delays.Count,
             rows[^1].Position,
             rows.Count == OutboxSql.RowsPerReadMax,
             delays.Find(static error => !IsOutOfCapacity(error)) ?? delays.FirstOrDefault());
@@ -142,11 +154,11 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         }
     }
 
-    /// <summary>Submits the rows. Returns the transient error of each row that must be retried later.</summary>
-    private async Task<List<SchedException>> SubmitAsync(
+    /// <summary>Submits the rows. Returns those that were rejected or must be retried later.</summary>
+    private async Task<List<(OutboxRow Row, SchedException Error)>> SubmitAsync(
         OutboxTable table, List<OutboxRow> rows, CancellationToken cancellationToken)
     {
-        var delays = new List<SchedException>();
+        var failures = new List<(OutboxRow, SchedException)>();
         var done = rows.FindAll(static row => row.IsSuperseded);
         var current = rows.FindAll(static row => !row.IsSuperseded);
         foreach (var (row, first) in current.Zip(await SendAsync(current, cancellationToken)))
@@ -158,13 +170,14 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
                 Log.Rejected(log, row.Id, error.Message);
                 await table.RejectAsync(row, $"{error.Reason}: {error.Message}", cancellationToken);
             }
-            else if (error is null)
+
+            if (error is null)
             {
                 done.Add(row);
             }
             else
             {
-                delays.Add(error);
+                failures.Add((row, error));
             }
         }
 
@@ -173,15 +186,16 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             await table.RemoveAsync(done, cancellationToken);
         }
 
-        return delays;
+        return failures;
     }
 
     private Task<IReadOnlyList<SchedException?>> SendAsync(List<OutboxRow> rows, CancellationToken cancellationToken) =>
-        client.InNamespace(database.Namespace)
-            .ApplyPreparedAsync(rows.ConvertAll(static row => row.Operation), cancellationToken);
+        client.InNamespace(database.Namespace).ApplyPreparedAsync(
+            rows.ConvertAll(row => row.Operation with { Headers = OutboxVersionCheck.HeadersOf(row, database) }),
+            cancellationToken);
 
     /// <summary>Whether the error is permanent and specific to this job.</summary>
-    private static bool IsFinal([NotNullWhen(true)] SchedException? error) => error?.Reason switch
+    public static bool IsFinal([NotNullWhen(true)] SchedException? error) => error?.Reason switch
     {
         // An error without a reason did not come from a node, so it is not a permanent rejection.
         null or "" or ErrorReasons.NoClockQuorum or ErrorReasons.NotLeader => false,
@@ -238,7 +252,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
     {
         [LoggerMessage(1, LogLevel.Error,
             "The cluster rejected outbox job '{Id}': {Why} The job stays in the table sched_outbox, and is "
-            + "submitted again at the next application startup.")]
+            + "submitted again at the next application startup. In an ordered queue, it blocks its fairness key.")]
         public static partial void Rejected(ILogger logger, string id, string why);
 
         [LoggerMessage(2, LogLevel.Warning,

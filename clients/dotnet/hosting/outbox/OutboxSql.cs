@@ -51,6 +51,12 @@ internal sealed record OutboxSql
     /// </summary>
     public required string RaiseVersion { get; init; }
 
+    /// <summary>Locks the row of <c>@key</c> until the transaction ends. A missing row gets the version 0.</summary>
+    public string LockKey { get; init; } = """
+        INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, 0, '') ON CONFLICT (key_hash)
+        DO UPDATE SET version = 0 WHERE FALSE
+        """;
+
     /// <summary>
     /// Deletes the undelivered rows of <c>@key</c>, except cancels. It skips rows that a relay has locked, because the
     /// relay may be waiting for an unreachable cluster. The relay deletes what is left.
@@ -66,21 +72,24 @@ internal sealed record OutboxSql
     /// <summary>A table hint for a dialect whose plain reads would wait for open transactions.</summary>
     public string ReadHint { get; init; } = "";
 
+    /// <summary>Like <see cref="ReadHint"/>, for a read that must not skip locked rows.</summary>
+    public string ReadAllHint { get; init; } = "";
+
     /// <summary>The table hint and the final clause that lock a query's rows, and skip those already locked.</summary>
     public (string Hint, string Clause) Lock { get; init; } = ("", "");
 
-    /// <summary>Inserts an unordered operation. Returns its position, the transaction's ID and the version 0.</summary>
+    /// <summary>Inserts an unversioned operation. Returns its position, the transaction's ID and 0.</summary>
     public string Add => $"""
-        INSERT INTO sched_outbox (namespace, id, operation, version, is_cancel)
-        VALUES (@namespace, @id, @operation, 0, 0) {ReturnPosition}, {TransactionId}, 0
+        INSERT INTO sched_outbox (namespace, id, operation, version, is_cancel, queue, order_hash)
+        VALUES (@namespace, @id, @operation, 0, 0, @queue, @order) {ReturnPosition}, {TransactionId}, 0
         """;
 
     /// <summary>Inserts a key's next operation. Returns its position, the transaction's ID and the version.</summary>
-    public string AddOrdered => $"""
+    public string AddVersioned => $"""
         {RaiseVersion.Replace("{now}", Now, StringComparison.Ordinal)}
         {RemoveOlder}
-        INSERT INTO sched_outbox (namespace, id, operation, key_hash, version, is_cancel)
-        VALUES (@namespace, @id, @operation, @key, {KeyVersion}, @cancel)
+        INSERT INTO sched_outbox (namespace, id, operation, key_hash, version, is_cancel, queue, order_hash)
+        VALUES (@namespace, @id, @operation, @key, {KeyVersion}, @cancel, @queue, @order)
         {ReturnPosition}, {TransactionId}, {KeyVersion}
         """;
 
@@ -88,6 +97,9 @@ internal sealed record OutboxSql
         SELECT COUNT(*), COALESCE(MIN(rejected), '') FROM sched_outbox {ReadHint}
         WHERE namespace = @namespace AND rejected IS NOT NULL
         """;
+
+    public string CountBlocked =>
+        $"SELECT COUNT(*) FROM sched_outbox {ReadHint} WHERE namespace = @namespace AND {IsBlocked}";
 
     public string CountForeign =>
         $"SELECT COUNT(*), COALESCE(MIN(namespace), '') FROM sched_outbox {ReadHint} WHERE namespace <> @namespace";
@@ -133,13 +145,17 @@ internal sealed record OutboxSql
     /// <summary>Queries <see cref="Place"/> and <see cref="Exists"/> in one round trip.</summary>
     public string Find => $"SELECT ({Place}), ({Exists})";
 
-    /// <summary>SQL that runs before <see cref="Read"/>. Default: empty.</summary>
+    /// <summary>SQL that runs before <see cref="Read"/> and <see cref="ReadVersion"/>. Default: empty.</summary>
     public string BeforeRead { get; init; } = "";
+
+    /// <summary>Reads the committed version of <c>@key</c>, or 0 if it has none.</summary>
+    public string ReadVersion => $"{BeforeRead} SELECT COALESCE({KeyVersion}, 0)";
 
     /// <summary>Reads a namespace's oldest rows after position <c>@after</c> that are ready or superseded.</summary>
     public string Read => $"""
         {BeforeRead}
-        SELECT {Limit.Before} position, id, operation, version, CASE WHEN {IsSuperseded} THEN 1 ELSE 0 END
+        SELECT {Limit.Before} position, id, operation, version, CASE WHEN {IsSuperseded} THEN 1 ELSE 0 END,
+            key_hash, queue, order_hash
         FROM sched_outbox {Lock.Hint}
         WHERE namespace = @namespace AND position > @after AND ({IsReady} OR {IsSuperseded})
         ORDER BY position {Limit.After} {Lock.Clause}
@@ -166,6 +182,9 @@ internal sealed record OutboxSql
                 key_hash TEXT,
                 version BIGINT NOT NULL,
                 is_cancel SMALLINT NOT NULL,
+                queue TEXT,
+                order_hash TEXT,
+                blocked_by BIGINT,
                 rejected TEXT,
                 UNIQUE (key_hash, position));
             """,
@@ -212,6 +231,9 @@ internal sealed record OutboxSql
                 key_hash NCHAR(64) INDEX sched_outbox_key,
                 version BIGINT NOT NULL,
                 is_cancel SMALLINT NOT NULL,
+                queue NVARCHAR(MAX),
+                order_hash NCHAR(64),
+                blocked_by BIGINT,
                 rejected NVARCHAR(MAX));
             """,
         Now = "DATEDIFF_BIG(MICROSECOND, CAST('1970-01-01' AS DATETIME2), SYSUTCDATETIME())",
@@ -222,13 +244,24 @@ internal sealed record OutboxSql
                 UPDATE SET version = IIF(stored.version < clock.version, clock.version, stored.version + 1), id = @id
             WHEN NOT MATCHED THEN INSERT (key_hash, version, id) VALUES (clock.key_hash, clock.version, @id);
             """,
-        RemoveOlder =
-            "DELETE FROM sched_outbox WITH (READPAST, READCOMMITTEDLOCK) WHERE key_hash = @key AND is_cancel = 0;",
+        LockKey = """
+            MERGE sched_outbox_versions WITH (HOLDLOCK) AS stored
+            USING (SELECT @key AS key_hash) AS wanted ON stored.key_hash = wanted.key_hash
+            WHEN MATCHED THEN UPDATE SET version = stored.version
+            WHEN NOT MATCHED THEN INSERT (key_hash, version, id) VALUES (wanted.key_hash, 0, '');
+            """,
+
+        // A row with a fairness key is left to the relay. ReadEarlier would miss it, even if the delete is rolled back.
+        RemoveOlder = """
+            DELETE FROM sched_outbox WITH (READPAST, READCOMMITTEDLOCK)
+            WHERE key_hash = @key AND is_cancel = 0 AND order_hash IS NULL;
+            """,
         ReturnPosition = "; SELECT SCOPE_IDENTITY()",
 
         // A skipped version only makes the relay send a row that the cluster then orders. An older cancel is skipped
         // only while a relay deletes or updates it, because transactions never delete cancels.
         ReadHint = "WITH (READPAST, READCOMMITTEDLOCK)",
+        ReadAllHint = "WITH (READUNCOMMITTED)",
         Lock = ("WITH (UPDLOCK, ROWLOCK, READPAST)", ""),
         Limit = ($"TOP ({RowsPerReadMax})", ""),
         BeforeTable = "EXEC sp_getapplock @Resource = 'sched_outbox', @LockMode = 'Exclusive';",
@@ -253,6 +286,9 @@ internal sealed record OutboxSql
                 key_hash CHAR(64),
                 version BIGINT NOT NULL,
                 is_cancel SMALLINT NOT NULL,
+                queue TEXT,
+                order_hash CHAR(64),
+                blocked_by BIGINT,
                 rejected TEXT,
                 INDEX (key_hash)) ENGINE InnoDB CHARACTER SET utf8mb4;
             """,
@@ -260,6 +296,10 @@ internal sealed record OutboxSql
         RaiseVersion = """
             INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, {now}, @id)
             ON DUPLICATE KEY UPDATE version = GREATEST(version + 1, {now}), id = @id;
+            """,
+        LockKey = """
+            INSERT INTO sched_outbox_versions (key_hash, version, id) VALUES (@key, 0, '')
+            ON DUPLICATE KEY UPDATE version = version
             """,
 
         // The relay deletes all older rows. Here a DELETE would take gap locks, and deadlock with other keys' inserts.
@@ -289,6 +329,9 @@ internal sealed record OutboxSql
                 key_hash TEXT,
                 version INTEGER NOT NULL,
                 is_cancel SMALLINT NOT NULL,
+                queue TEXT,
+                order_hash TEXT,
+                blocked_by INTEGER,
                 rejected TEXT,
                 UNIQUE (key_hash, position));
             """,
@@ -313,7 +356,31 @@ internal sealed record OutboxSql
         """;
 
     // A row waits for its key's older cancels, which the cluster would ignore after a higher version.
-    private string IsReady => $"(rejected IS NULL AND NOT {HasCancel("<")})";
+    private string IsReady => $"(rejected IS NULL AND NOT {HasCancel("<")} AND NOT {IsBlocked})";
+
+    // A row is free again as soon as the rejected row that blocked it is deleted or retried.
+    private string IsBlocked => $"""
+        (blocked_by IS NOT NULL AND EXISTS (SELECT 1 FROM sched_outbox blocker {ReadHint}
+            WHERE blocker.position = sched_outbox.blocked_by AND blocker.rejected IS NOT NULL))
+        """;
+
+    /// <summary>
+    /// Returns a query for the rows that precede a page or lie in its gaps, whether or not another relay has locked
+    /// them. For each order hash, it returns the position of the first such row, and of the first rejected row or 0.
+    /// </summary>
+    /// <param name="page">The positions of the page's rows, in ascending order.</param>
+    /// <param name="hashes">The number of order hashes, which are the parameters <c>@order0</c> and so on.</param>
+    public string ReadEarlier(long[] page, int hashes) => $"""
+        SELECT order_hash, MIN(position), COALESCE(MIN(CASE WHEN rejected IS NOT NULL THEN position END), 0)
+        FROM sched_outbox {ReadAllHint}
+        WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)})
+        AND order_hash IN ({string.Join(',', Enumerable.Range(0, hashes).Select(static i => $"@order{i}"))})
+        GROUP BY order_hash
+        """;
+
+    /// <summary>Returns a statement that marks rows of <c>@order</c> as blocked by the row <c>@blocker</c>.</summary>
+    public string Block(long[] positions) => $"UPDATE sched_outbox {ReadHint} SET blocked_by = @blocker "
+        + $"WHERE position IN ({string.Join(',', positions)}) AND order_hash = @order";
 
     /// <summary>
     /// Returns a statement that deletes rows by position and job ID. Each job ID is a parameter named after its row's

@@ -13,7 +13,17 @@ namespace Sched.Hosting;
 /// <param name="Id">The ID of the operation.</param>
 /// <param name="Operation">The operation and its version.</param>
 /// <param name="IsSuperseded">Whether a later operation on the same key has made this one unnecessary.</param>
-internal sealed record OutboxRow(long Position, string Id, PreparedOperation Operation, bool IsSuperseded);
+internal sealed record OutboxRow(long Position, string Id, PreparedOperation Operation, bool IsSuperseded)
+{
+    /// <inheritdoc cref="OutboxOperation.KeyHash"/>
+    public string? KeyHash { get; init; }
+
+    /// <summary>The job's queue; null if the operation submits no job.</summary>
+    public string? Queue { get; init; }
+
+    /// <inheritdoc cref="OutboxOperation.OrderHash"/>
+    public string? OrderHash { get; init; }
+}
 
 /// <summary>The location of the outbox table, as resolved by a database connection.</summary>
 /// <param name="Server">The server name, as specified by the connection.</param>
@@ -48,15 +58,26 @@ internal sealed class OutboxTable(
     public Task CreateAsync(CancellationToken cancellationToken) =>
         QueryAsync(_sql.BeforeTable + _sql.Tables, cancellationToken);
 
+    /// <summary>Locks a key's row until the transaction ends, without raising its version.</summary>
+    public Task LockKeyAsync(string keyHash, CancellationToken cancellationToken) =>
+        QueryAsync(_sql.LockKey, cancellationToken, ("@key", keyHash));
+
     /// <summary>Inserts an operation. If it has a key, first locks the key's row and raises its version.</summary>
     public async Task<(long Position, long TransactionId, long Version)> AddAsync(
         OutboxOperation operation, CancellationToken cancellationToken)
     {
         var guard = transaction is null ? _sql.RequireTransaction : "";
-        (string, object)[] row = [Namespace, ("@id", operation.Id), ("@operation", operation.Prepared.Bytes.ToArray())];
+        (string, object)[] row =
+        [
+            Namespace,
+            ("@id", operation.Id),
+            ("@operation", operation.Prepared.Bytes.ToArray()),
+            ("@queue", operation.Job?.Queue ?? (object)DBNull.Value),
+            ("@order", operation.OrderHash ?? (object)DBNull.Value),
+        ];
         var added = await (operation.KeyHash is { } key
             ? QueryAsync(
-                guard + _sql.AddOrdered,
+                guard + _sql.AddVersioned,
                 cancellationToken,
                 [.. row, ("@key", key), ("@cancel", operation.IsCancel ? 1 : 0)])
             : QueryAsync(guard + _sql.Add, cancellationToken, row));
@@ -70,6 +91,10 @@ internal sealed class OutboxTable(
             ? (row[0] as string, Number(row[1]))
             : default;
 
+    /// <summary>Returns a key's committed version; 0 if it has none.</summary>
+    public async Task<long> ReadVersionAsync(string keyHash, CancellationToken cancellationToken) =>
+        Number((await QueryAsync(_sql.ReadVersion, cancellationToken, ("@key", keyHash)))[0][0]);
+
     /// <summary>
     /// Reads the oldest rows after a position that are ready or superseded, and locks them if the dialect uses row
     /// locks.
@@ -80,10 +105,31 @@ internal sealed class OutboxTable(
                 Number(row[0]),
                 (string)row[1],
                 new PreparedOperation((byte[])row[2], Number(row[3])),
-                Number(row[4]) > 0));
+                Number(row[4]) > 0)
+            {
+                KeyHash = row[5] as string,
+                Queue = row[6] as string,
+                OrderHash = row[7] as string,
+            });
+
+    /// <summary>Runs <see cref="OutboxSql.ReadEarlier"/>. Omits the order hashes that have no such rows.</summary>
+    public async Task<Dictionary<string, (long First, long Rejected)>> ReadEarlierAsync(
+        List<OutboxRow> page, string[] orderHashes, CancellationToken cancellationToken)
+    {
+        var rows = await QueryAsync(
+            _sql.ReadEarlier(PositionsOf(page), orderHashes.Length),
+            cancellationToken,
+            [.. orderHashes.Select(static (hash, i) => ($"@order{i}", (object)hash))]);
+        return rows.ToDictionary(
+            static row => (string)row[0], static row => (Number(row[1]), Number(row[2])), StringComparer.Ordinal);
+    }
+
+    /// <summary>Marks rows with one order hash as blocked by the rejected row at a position.</summary>
+    public Task BlockAsync(List<OutboxRow> rows, long blocker, CancellationToken cancellationToken) => QueryAsync(
+        _sql.Block(PositionsOf(rows)), cancellationToken, ("@blocker", blocker), ("@order", rows[0].OrderHash!));
 
     public Task RemoveAsync(IReadOnlyList<OutboxRow> rows, CancellationToken cancellationToken) => QueryAsync(
-        _sql.Remove([.. rows.Select(static row => row.Position)]),
+        _sql.Remove(PositionsOf(rows)),
         cancellationToken,
         [.. rows.Select(static row => ($"@id{row.Position}", (object)row.Id))]);
 
@@ -106,6 +152,9 @@ internal sealed class OutboxTable(
     /// <summary>Returns the number of rejected rows, and one rejection reason as an example.</summary>
     public Task<(long Count, string Why)> CountRejectedAsync(CancellationToken cancellationToken) =>
         CountAsync(_sql.CountRejected, cancellationToken);
+
+    public async Task<long> CountBlockedAsync(CancellationToken cancellationToken) =>
+        Number((await QueryAsync(_sql.CountBlocked, cancellationToken, Namespace))[0][0]);
 
     /// <summary>Returns the number of rows in other namespaces, and one such namespace as an example.</summary>
     public Task<(long Count, string Namespace)> CountForeignAsync(CancellationToken cancellationToken) =>
@@ -137,6 +186,8 @@ internal sealed class OutboxTable(
 
         return old.Count;
     }
+
+    private static long[] PositionsOf(IEnumerable<OutboxRow> rows) => [.. rows.Select(static row => row.Position)];
 
     // Databases differ in the integer types that they return.
     private static long Number(object value) => Convert.ToInt64(value, CultureInfo.InvariantCulture);

@@ -457,6 +457,12 @@ public sealed class PostgreSqlOutboxTests(OneNode node, PostgreSqlServer server)
     [Fact]
     public Task A_TransactionScope_that_aborts_during_the_call_leaves_no_job() => CheckScopeAbortedDuringEnqueueAsync();
 
+    [Theory]
+    [InlineData(QueueOrdering.Block, 1)]
+    [InlineData(QueueOrdering.None, 2)]
+    public Task A_row_that_another_relay_has_locked_holds_back_its_key_only_in_an_ordered_queue(
+        QueueOrdering ordering, int sent) => CheckRowLockedByAnotherRelayAsync(ordering, sent);
+
     [Fact]
     public async Task A_job_is_rejected_when_its_connection_has_changed_to_a_schema_that_no_relay_reads()
     {

@@ -23,8 +23,9 @@ public sealed class OutboxSqlTests
     {
         var sql = OutboxSql.SqlServer;
         Assert.All(
-            [sql.BeforeTable + sql.Tables, sql.RequireTransaction + sql.Add, sql.AddOrdered, sql.Find, sql.Read,
-                sql.ReadRejected, sql.ReadOldVersions, sql.CountRejected, sql.CountForeign, sql.Remove([1, 2])],
+            [sql.BeforeTable + sql.Tables, sql.RequireTransaction + sql.Add, sql.AddVersioned, sql.Find, sql.Read,
+                sql.ReadRejected, sql.ReadOldVersions, sql.CountRejected, sql.CountForeign, sql.Remove([1, 2]),
+                sql.LockKey, sql.ReadVersion, sql.ReadEarlier([1, 2], hashes: 2), sql.Block([1, 2]), sql.CountBlocked],
             static text => Assert.Empty(ErrorsIn(text)));
         Assert.NotEmpty(ErrorsIn(OutboxSql.MySql.Read));
     }
@@ -34,9 +35,14 @@ public sealed class OutboxSqlTests
     {
         var sql = OutboxSql.SqlServer;
         Assert.All(
-            [sql.Read, sql.ReadRejected, sql.CountRejected, sql.CountForeign, sql.Remove([1])],
+            [sql.Read, sql.ReadRejected, sql.CountRejected, sql.CountBlocked, sql.CountForeign, sql.Remove([1])],
             static text => Assert.Equal(text.Split("FROM sched_outbox").Length, text.Split("READPAST").Length));
     }
+
+    [Fact]
+    public void SQL_Server_skips_no_locked_row_when_it_reads_a_version_or_the_earlier_rows_of_a_key() => Assert.All(
+        [OutboxSql.SqlServer.ReadVersion, OutboxSql.SqlServer.ReadEarlier([1], hashes: 1)],
+        static text => Assert.DoesNotContain("READPAST", text, StringComparison.Ordinal));
 
     private static IEnumerable<string> ErrorsIn(string sql)
     {

@@ -1,0 +1,65 @@
+using System.Globalization;
+using System.Security.Cryptography;
+using System.Text;
+using Sched.Sdk;
+
+namespace Sched.Hosting;
+
+/// <summary>
+/// Keeps a job that the outbox set by unique key from running after a later operation on its key was committed. The
+/// cluster may not know of that operation yet: after an outage, the workers race the relays.
+/// </summary>
+internal sealed class OutboxVersionCheck(Outbox outbox)
+{
+    // The value is "VERSION KEY-HASH SCHEMA-HASH JOB-ID". The ID tells it from a header that a handler has copied to
+    // another job. Follow-ups do not inherit headers that start with "sched-".
+    private const string Header = "sched-outbox";
+
+    /// <summary>Returns the headers that the check needs on a row's job; null if the row has no version.</summary>
+    public static Dictionary<string, string>? HeadersOf(OutboxRow row, OutboxDatabase database) => row.KeyHash is null
+        ? null
+        : new(StringComparer.Ordinal)
+        {
+            [Header] = string.Create(
+                CultureInfo.InvariantCulture,
+                $"{row.Operation.Version} {row.KeyHash} {HashOf(database.Schema!)} {row.Id}"),
+        };
+
+    /// <summary>Returns the job's result if its handler must not run now; otherwise null.</summary>
+    public async ValueTask<JobResult?> CheckAsync(JobContext job, CancellationToken cancellationToken)
+    {
+        if (outbox.Databases.Count == 0
+            || job.Headers.GetValueOrDefault(Header)?.Split(' ', 4) is not [var number, var key, var schema, var id]
+            || id != job.Id
+            || !long.TryParse(number, CultureInfo.InvariantCulture, out var version))
+        {
+            return null;
+        }
+
+        try
+        {
+            var committed = await Task.WhenAll(DatabasesOf(schema).Select(database =>
+                    database.UseAsync(table => table.ReadVersionAsync(key, cancellationToken), cancellationToken)))
+                .WaitAsync(cancellationToken);
+            return committed.Max() > version
+                ? JobResult.Cancel("SUPERSEDED: a later operation on the job's unique key was committed.")
+                : null;
+        }
+        catch (Exception error)
+        {
+            // Only this result returns an at-most-once job: a snooze would make it dead, and a release unknown.
+            return JobResult.Unsupported(
+                $"The worker could not read the version of the job's unique key from its outbox: {error.Message}");
+        }
+    }
+
+    private static string HashOf(string schema) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(schema)), 0, 4);
+
+    // Skips other tenants' databases, unless that leaves none: instances may use different paths to one SQLite file.
+    private IReadOnlyList<OutboxDatabase> DatabasesOf(string schemaHash) =>
+        outbox.Databases.Where(each => each.Schema is not { } schema || HashOf(schema) == schemaHash).ToList()
+            is [_, ..] some
+            ? some
+            : outbox.Databases;
+}
