@@ -144,6 +144,26 @@ public sealed partial class JobClientTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Outbox_jobs_of_one_key_run_in_order_in_an_ordered_queue()
+    {
+        await _sched.Services.GetRequiredService<SchedClient>().Admin
+            .PutQueueAsync("default", new() { Ordering = QueueOrdering.Block }, Cancelled);
+        await using var connection = new SqliteConnection(_database);
+        await connection.OpenAsync(Cancelled);
+        await using var transaction = await connection.BeginTransactionAsync(Cancelled);
+        foreach (var text in new[] { "a", "b", "c" })
+        {
+            await Jobs.In(transaction).EnqueueAsync<IJournal>(
+                journal => journal.Note(text, null!), static job => job with { Key = "acme" }, Cancelled);
+        }
+
+        await transaction.CommitAsync(Cancelled);
+        await _sched.RunDueAsync();
+
+        Assert.Equal(["a acme", "b acme", "c acme"], _journal.Lines);
+    }
+
+    [Fact]
     public async Task A_job_is_rescheduled_and_cancelled_by_its_ID()
     {
         var jobs = await Jobs.EnqueueManyAsync(
