@@ -31,10 +31,12 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private int _leftOut;
     private int _cancelled;
 
-    // The number of jobs that were sent but got no response, so their outcome is unknown. _firstUnknown is the input
-    // line of the first such job.
+    // The number of jobs that were sent but got no response, so their outcome is unknown.
     private int _unknown;
-    private int _firstUnknown;
+
+    // The line of the first job whose outcome is unknown, or that a limit rejected and later jobs of its key must not
+    // overtake. Once it is set, no further round is sent.
+    private int? _resumeLine;
 
     public async Task<int> RunAsync(CancellationToken stop)
     {
@@ -111,7 +113,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
         try
         {
-            return _unknown == 0 && await next.WaitAsync(stop);
+            return _resumeLine is null && await next.WaitAsync(stop);
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -138,7 +140,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
                 [.. _round.Select(static line => line.Job)], stop);
             for (var i = 0; i < results.Count; i++)
             {
-                Tally(_round[i].Line, results[i]);
+                Tally(_round[i].Line, _round[i].Job, results[i]);
                 if (isAgain && results[i].Job is { IsDuplicate: true } known)
                 {
                     _cancelled += await StateOfAsync(known.Id, stop) == JobState.Cancelled ? 1 : 0;
@@ -148,7 +150,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         catch (OperationCanceledException) when (stop.IsCancellationRequested && _round.Count > 0)
         {
             _unknown += _round.Count;
-            _firstUnknown = _round[0].Line;
+            _resumeLine ??= _round[0].Line;
         }
 
         report(count);
@@ -188,7 +190,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         }
     }
 
-    private void Tally(int line, SubmitResult result)
+    private void Tally(int line, JobRequest request, SubmitResult result)
     {
         if (result.Job is { } job)
         {
@@ -197,13 +199,18 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         }
         else if (ExitCodes.Of(result.Error!) == ExitCodes.Unavailable)
         {
-            _firstUnknown = _unknown++ == 0 ? line : _firstUnknown;
+            _unknown++;
+            _resumeLine ??= line;
             Warn(line, result, isFirst: _unknown == 1);
         }
         else
         {
             _rejected++;
             Warn(line, result, isFirst: _rejected <= WarningsMax);
+            if (result.Error!.Code == ErrorCode.ResourceExhausted && request is not { Key: null, Unique: null })
+            {
+                _resumeLine ??= line;
+            }
         }
 
         if (commandContext.Printer.IsJson)
@@ -242,8 +249,8 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
                 ["duplicates"] = _duplicates,
                 ["rejected"] = _rejected,
                 ["unknown"] = _unknown,
-                ["resume_from_line"] = _unknown > 0 ? _firstUnknown : null,
-                ["complete"] = _unknown == 0,
+                ["resume_from_line"] = _resumeLine,
+                ["complete"] = _resumeLine is null,
             };
             if (isAgain)
             {
@@ -276,11 +283,13 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
                 + "them, give them different IDs in the file.");
         }
 
-        if (_unknown > 0)
+        if (_resumeLine is not null)
         {
+            var cause = _unknown > 0
+                ? $"{Count(_unknown)} jobs were sent but not acknowledged."
+                : "A limit rejected a job, and later jobs of its key must not overtake it.";
             error.WriteLine(
-                $"Stopped early. {Count(_unknown)} jobs were sent but not acknowledged. Continue from line "
-                + $"{_firstUnknown}: resubmitting lines with an ID is safe.");
+                $"Stopped early. {cause} Continue from line {_resumeLine}: resubmitting lines with an ID is safe.");
         }
     }
 

@@ -148,6 +148,11 @@ public sealed partial class SchedClient : IDisposable
     /// <summary>
     /// Submits any number of jobs, up to <see cref="SchedClientOptions.MaxJobsPerRequest"/> in a request. The cluster
     /// accepts or rejects each job individually; a rejection is returned in the job's result, not thrown.
+    /// <para>
+    /// Jobs with the same queue and key, or the same unique key, are submitted in the order of the list. If one of them
+    /// fails with a transient error or exceeds a quota, the later jobs fail with the same error, so that resubmitting
+    /// the failed jobs keeps the order.
+    /// </para>
     /// </summary>
     /// <param name="requests">The jobs.</param>
     /// <param name="cancellationToken">Cancels the request. Some of the jobs may still be submitted.</param>
@@ -277,8 +282,9 @@ public sealed partial class SchedClient : IDisposable
         IReadOnlyList<JobRequest> requests, CancellationToken cancellationToken)
     {
         var begun = _core.Options.TimeProvider.GetTimestamp();
-        var results = await InTurnAsync(
-            requests.Chunk(_core.Options.MaxJobsPerRequest), some => SubmitSomeAsync(some, cancellationToken));
+        var pipeline = new SubmitPipeline<JobRequest>(
+            static request => request.Proto, some => SubmitSomeAsync(some, cancellationToken), FailUnsent);
+        var results = await pipeline.SendAsync(requests.Chunk(_core.Options.MaxJobsPerRequest));
         Telemetry.MeasureSubmit(_core.Options.TimeProvider.GetElapsedTime(begun), error: null);
         return results;
     }
@@ -300,10 +306,12 @@ public sealed partial class SchedClient : IDisposable
 
     private async Task<IReadOnlyList<SubmitResult>> SendAllAsync(V1.JobSpec[] jobs, CancellationToken cancellationToken)
     {
-        var results = await InTurnAsync(
-            RequestChunker.Cut(jobs, _core.Options.MaxJobsPerRequest),
-            async block => await _core.Submit.SendAsync(
-                Namespace, block, _core.Caller.NewDeadline(), cancellationToken));
+        var pipeline = new SubmitPipeline<V1.JobSpec>(
+            static job => job,
+            async some => await _core.Submit.SendAsync(Namespace, some, _core.Caller.NewDeadline(), cancellationToken),
+            static (job, error) => new SubmitResult(job.Id, error));
+        var results = await pipeline.SendAsync(
+            RequestChunker.Cut(jobs, _core.Options.MaxJobsPerRequest).Select(static some => some.ToArray()));
         foreach (var (job, result) in jobs.Zip(results))
         {
             Telemetry.EndSubmit(job, result.Error);
@@ -312,26 +320,10 @@ public sealed partial class SchedClient : IDisposable
         return results;
     }
 
-    // Sends the requests in a pipeline with a limited number in flight, and returns the results in order.
-    private static async Task<IReadOnlyList<SubmitResult>> InTurnAsync<T>(
-        IEnumerable<T> blocks, Func<T, Task<IReadOnlyList<SubmitResult>>> send)
+    private SubmitResult FailUnsent(JobRequest request, SchedException error)
     {
-        var (results, inFlight) = (new List<SubmitResult>(), new Queue<Task<IReadOnlyList<SubmitResult>>>());
-        foreach (var block in blocks)
-        {
-            if (inFlight.Count == SubmitLane.RequestsInFlightMax)
-            {
-                results.AddRange(await inFlight.Dequeue());
-            }
-
-            inFlight.Enqueue(send(block));
-        }
-
-        while (inFlight.TryDequeue(out var last))
-        {
-            results.AddRange(await last);
-        }
-
-        return results;
+        var job = ToSpec(request);
+        Telemetry.EndSubmit(job, error);
+        return new SubmitResult(job.Id, error);
     }
 }

@@ -55,6 +55,9 @@ export class JobDefinition<Payload, Result> {
   /**
    * Submits one job per payload. For per-job options such as `id`, pass a function.
    *
+   * Jobs with the same key or unique key are submitted in order. If one of them fails with a transient error, the later
+   * jobs fail with the same error, so that resubmitting the failed jobs keeps the order.
+   *
    * @throws {SubmitManyError} Some jobs were rejected. The error has the outcome of each job.
    */
   async submitMany<Options extends SubmitOptions>(
@@ -69,7 +72,10 @@ export class JobDefinition<Payload, Result> {
     const specs = Array.from(payloads, (payload, index) =>
       this.#specOf(typeof options === "function" ? submitOptions(options(payload, index), "options") : shared, payload),
     );
-    const results = await Promise.all(specs.map((spec) => this.#send(spec).catch((error: Error) => error)));
+    const { submitter, transport } = this.#services;
+    const results = (await Promise.allSettled(submitter.submitMany(specs))).map((result) =>
+      result.status === "fulfilled" ? new JobHandle<Result>(transport, result.value) : (result.reason as Error),
+    );
     if (results.every((result) => result instanceof JobHandle)) return results;
     throw new SubmitManyError(results);
   }

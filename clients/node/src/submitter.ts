@@ -20,8 +20,13 @@ const CAUSED_BY_ONE_JOB = [
   "REQUEST_TOO_LARGE",
 ];
 
+// After these gRPC codes, a caller may submit the job again: UNKNOWN, DEADLINE_EXCEEDED and INTERNAL.
+const UNKNOWN_OUTCOME = [2, 4, 13];
+
 interface Submission {
   json: string;
+  /** The keys that the job shares with other jobs of its call, and the errors that have stopped the call's keys. */
+  order?: { keys: string[]; failures: Map<string, SchedError> };
   deadline: number;
   failures: number;
   resolve(response: WireSubmitted): void;
@@ -44,19 +49,38 @@ export class Submitter {
   }
 
   /** Takes ownership of `spec`. The job gets its ID before the first attempt, so that retries are idempotent. */
-  async submit(spec: WireJobSpec): Promise<WireSubmitted> {
+  submit(spec: WireJobSpec): Promise<WireSubmitted> {
+    this.#scheduleSending();
+    return this.#enqueue(spec, this.#waiting);
+  }
+
+  /** Like `submit` for each job, but jobs that share a key are sent in order, one request at a time. */
+  submitMany(specs: WireJobSpec[]): Promise<WireSubmitted>[] {
+    const counts = new Map<string, number>();
+    for (const key of specs.flatMap(keysOf)) counts.set(key, (counts.get(key) ?? 0) + 1);
+    const ordered: Submission[] = [];
+    const failures = new Map<string, SchedError>();
+    const responses = specs.map((spec) => {
+      const keys = keysOf(spec).filter((key) => counts.get(key) !== 1);
+      return keys.length === 0 ? this.submit(spec) : this.#enqueue(spec, ordered, { order: { keys, failures } });
+    });
+    void this.#sendAll(ordered);
+    return responses;
+  }
+
+  async #enqueue(spec: WireJobSpec, queue: Submission[], more: Pick<Submission, "order"> = {}): Promise<WireSubmitted> {
     const isGenerated = spec.id === undefined;
     spec.id ??= newId();
-    const response = await traceSubmit(spec, () => this.#enqueue(JSON.stringify(spec)));
+    const deadline = performance.now() + this.#transport.timeoutMs;
+    const response = await traceSubmit(spec, () => {
+      const json = JSON.stringify(spec);
+      return new Promise<WireSubmitted>((resolve, reject) => {
+        queue.push({ json, deadline, failures: 0, resolve, reject, ...more });
+      });
+    });
 
     // Only this client's own retry can have repeated a generated ID.
     return isGenerated ? { ...response, duplicate: false } : response;
-  }
-
-  #enqueue(json: string): Promise<WireSubmitted> {
-    this.#scheduleSending();
-    const deadline = performance.now() + this.#transport.timeoutMs;
-    return new Promise((resolve, reject) => this.#waiting.push({ json, deadline, failures: 0, resolve, reject }));
   }
 
   #scheduleSending(): void {
@@ -70,33 +94,29 @@ export class Submitter {
 
   // The delay does not occupy a sender, so that the jobs of a full queue do not hold up those of other queues.
   async #retryLater(submissions: Submission[]): Promise<void> {
-    await backOff(Math.min(...submissions.map((submission) => ++submission.failures)));
+    await backOffFor(submissions);
     this.#waiting.push(...submissions);
     this.#scheduleSending();
   }
 
   async #sendWaiting(): Promise<void> {
     this.#senders++;
-    while (this.#waiting.length > 0) await this.#send(this.#takeRequest());
+    await this.#sendAll(this.#waiting);
     this.#senders--;
   }
 
-  #takeRequest(): Submission[] {
-    let [count, bytes] = [0, 0];
-    for (const { json } of this.#waiting) {
-      bytes += Buffer.byteLength(json);
-      if (count === JOBS_PER_REQUEST || (count > 0 && bytes > BYTES_PER_REQUEST)) break;
-      count++;
-    }
-
-    return this.#waiting.splice(0, count);
+  async #sendAll(queue: Submission[]): Promise<void> {
+    while (queue.length > 0) await this.#send(takeRequest(queue));
   }
 
-  // Settles every submission or schedules its retry. Never throws.
-  async #send(submissions: Submission[]): Promise<void> {
+  // Settles every submission, or schedules the retry of unordered submissions. Never throws.
+  async #send(request: Submission[]): Promise<void> {
+    const submissions = request.filter((submission) => !failIfOvertaking(submission));
+    if (submissions.length === 0) return;
     try {
       const unsettled = await this.#post(submissions);
-      if (unsettled.length > 0) void this.#retryLater(unsettled);
+      if (unsettled[0]?.order) await backOffFor(unsettled).then(() => this.#send(unsettled));
+      else if (unsettled.length > 0) void this.#retryLater(unsettled);
     } catch (error) {
       if (submissions.length > 1 && hasReason(error, ...CAUSED_BY_ONE_JOB)) {
         // Halve the request until the invalid job is alone, so that it does not fail the jobs of other callers.
@@ -104,7 +124,7 @@ export class Submitter {
         await this.#send(submissions.slice(0, half));
         await this.#send(submissions.slice(half));
       } else {
-        for (const submission of submissions) submission.reject(error);
+        for (const submission of submissions) fail(submission, error);
       }
     }
   }
@@ -125,10 +145,46 @@ export class Submitter {
 
       const error = new SchedError(result.error);
       const isRetried = error.transient && performance.now() < submission.deadline;
-      if (!isRetried) submission.reject(error);
+      if (!isRetried) fail(submission, error);
       return isRetried;
     });
   }
+}
+
+function takeRequest(queue: Submission[]): Submission[] {
+  let [count, bytes] = [0, 0];
+  for (const { json } of queue) {
+    bytes += Buffer.byteLength(json);
+    if (count === JOBS_PER_REQUEST || (count > 0 && bytes > BYTES_PER_REQUEST)) break;
+    count++;
+  }
+
+  return queue.splice(0, count);
+}
+
+function backOffFor(submissions: Submission[]): Promise<void> {
+  return backOff(Math.min(...submissions.map((submission) => ++submission.failures)));
+}
+
+// A queue's name cannot contain a line break.
+function keysOf({ queue, key, unique }: WireJobSpec): string[] {
+  return [...(key ? [`${queue || "default"}\n${key}`] : []), ...(unique ? [`\n${unique.key}`] : [])];
+}
+
+// If the caller may submit the job again, the error also stops the job's keys.
+function fail({ order, reject }: Submission, error: unknown): void {
+  if (order && error instanceof SchedError && (error.transient || UNKNOWN_OUTCOME.includes(error.code))) {
+    for (const key of order.keys) order.failures.set(key, error);
+  }
+
+  reject(error);
+}
+
+function failIfOvertaking(submission: Submission): boolean {
+  const { order } = submission;
+  const error = order?.keys.map((key) => order.failures.get(key)).find(Boolean);
+  if (error) fail(submission, error);
+  return error !== undefined;
 }
 
 // A UUIDv7 starts with a timestamp, which allows searching for jobs by ID prefix.

@@ -15,6 +15,8 @@ export interface WireJobSpec {
   queue: string;
   id?: string;
   batch?: string;
+  key?: string;
+  unique?: { key: string };
   headers?: Record<string, string>;
   [field: string]: unknown;
 }

@@ -71,6 +71,44 @@ it("a lost response or an unknown commit creates no second job", async (t) => {
   assert.deepEqual(new Set((await list()).map(({ id }: Json) => id)), new Set(handles.map(({ id }) => id)));
 });
 
+for (const order of ["key", "unique"]) {
+  it(`submitMany keeps the order of a ${order} across requests and retries`, async (t) => {
+    const accepted: number[] = [];
+    let requests = 0;
+    const url = await proxy(t, ({ body, response }) => {
+      const capacity = ++requests === 1 ? 400 : Infinity;
+      const results = body.jobs.map(({ id }: Json, index: number) => {
+        if (index >= capacity) return { error: { code: 8, reason: "QUOTA_EXCEEDED", message: "Full." } };
+        accepted.push(Number(id));
+        return { submitted: { id, state: "READY" } };
+      });
+      response.end(JSON.stringify({ results }));
+    });
+    const numbers = Array.from({ length: 2_500 }, (_, number) => number);
+    const shared = order === "key" ? { key: "k" } : { unique: "k" };
+
+    await new Sched({ urls: [url] }).job<number>("t").submitMany(numbers, (number) => ({ id: `${number}`, ...shared }));
+
+    assert.deepEqual(accepted, numbers);
+  });
+}
+
+it("submitMany does not send the later jobs of a key whose job has timed out", async (t) => {
+  const url = await proxy(t, ({ body, response, pass }) =>
+    body.jobs?.[0].id === "0" ? response.writeHead(503).end() : pass(),
+  );
+  const { sched, list } = await connect({ urls: [url], timeout: 0 });
+  const keys = [...Array(1_001).fill("a"), "b", "b"];
+
+  const error = await sched
+    .job<string>("t")
+    .submitMany(keys, (key, index) => ({ key, id: `${index}` }))
+    .catch((error) => error);
+
+  assert.equal(error.results[1_000].code, 14);
+  assert.deepEqual((await list()).map(({ id }) => id).sort(), ["1001", "1002"]);
+});
+
 it("jobs that wait for a quota do not hold up other jobs", async (t) => {
   const rejected = new Set<string>();
   let isFull = true;

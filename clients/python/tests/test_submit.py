@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from schedclient import AsyncJobHandle, AsyncSched, JobState, Sched, SchedError, SubmitManyError, _transport
+from schedclient import AsyncJobHandle, AsyncSched, JobState, Sched, SchedError, SubmitManyError, _submitter, _transport
 
 from .support import Fault, Proxy, Request, eventually, free_port, list_jobs
 
@@ -77,6 +77,30 @@ async def test_submit_many_stays_within_the_request_limits(proxy: Proxy, name: s
     handles = await sched.submit_many(sched.prepare("t", "x" * size, queue=name) for _ in range(count))
 
     assert [job["id"] for request in proxy.requests for job in request.body["jobs"]] == [each.id for each in handles]
+
+
+@pytest.mark.parametrize("order", ["key", "unique"])
+@pytest.mark.parametrize("is_bisected", [False, True])
+async def test_submit_many_does_not_overtake_a_job_that_a_quota_rejects(
+    url: str, name: str, order: str, is_bisected: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(_submitter, "MAX_JOBS_PER_REQUEST", 4 if is_bisected else 2)
+    await AsyncSched(url).call("PUT", f"/v1/namespaces/{name}", {"limits": {"bytes": 10_000}})
+    sched = AsyncSched(url, namespace=name)
+    same: dict[str, Any] = {order: "a"}
+    malformed = sched.prepare("t", delay="soon" if is_bisected else "1s")
+    jobs = [
+        sched.prepare("t", "x" * 20_000, **same),
+        malformed,
+        sched.prepare("t", **same),
+        sched.prepare("t", key="b"),
+    ]
+
+    with pytest.raises(SubmitManyError) as error:
+        await sched.submit_many(jobs)
+
+    first, _, second, other = error.value.results
+    assert [getattr(each, "reason", "") for each in (first, second, other)] == ["QUOTA_EXCEEDED", "QUOTA_EXCEEDED", ""]
 
 
 async def test_a_submission_whose_response_is_lost_creates_one_job(proxy: Proxy, name: str) -> None:

@@ -2,7 +2,7 @@ namespace Sched.Engine;
 
 /// <summary>
 /// Handles submissions. The job ID makes them idempotent: a duplicate gets the original result. Each job in a command
-/// is accepted or rejected independently.
+/// is accepted or rejected independently, except as <see cref="SubmitOrder"/> requires.
 /// </summary>
 internal sealed partial class SubmitHandler(
     ApplyContext entry,
@@ -24,13 +24,16 @@ internal sealed partial class SubmitHandler(
     {
         var answers = new ItemResult[submit.Jobs.Length];
         queues.TryFindNamespace(submit.Namespace, out var space);
+        var isLimited = false;
         for (var i = 0; i < answers.Length; i++)
         {
             CurrentItem = i;
             ref readonly var asked = ref submit.Jobs[i];
+            var earlier = isLimited ? SubmitOrder.RejectionOf(submit, answers.AsSpan(0, i), i) : ResultCode.Done;
             answers[i] = asked.Follows is { } followUp
                 ? SubmitFollowUp(space, in asked, submit.Queues[asked.Queue], followUp)
-                : Submit(space, in asked, submit.Queues[asked.Queue]);
+                : Submit(space, in asked, submit.Queues[asked.Queue], earlier);
+            isLimited |= SubmitOrder.IsLimit(answers[i].Code);
         }
 
         return new Result(ResultCode.Done, answers, []);
@@ -49,7 +52,7 @@ internal sealed partial class SubmitHandler(
         var batch = followUp.IsOfBatch ? null : history.Batches.BatchOf(followUp.Seq);
         var result = batch?.Stage == BatchStage.Cancelled
             ? new ItemResult(ResultCode.FollowUpGone)
-            : Submit(space, asked with { Batch = default }, queueName);
+            : Submit(space, asked with { Batch = default }, queueName, ResultCode.Done);
         var isRejected = RejectedFollowUp.IsRejection(result.Code);
         if (isRejected)
         {
@@ -69,7 +72,7 @@ internal sealed partial class SubmitHandler(
         return result;
     }
 
-    private ItemResult Submit(NamespaceState? space, in NewJob asked, string queueName)
+    private ItemResult Submit(NamespaceState? space, in NewJob asked, string queueName, ResultCode earlier)
     {
         if (space is null)
         {
@@ -108,7 +111,7 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(closed);
         }
 
-        return SubmitNew(space, in asked, queueName, key, batch);
+        return earlier == ResultCode.Done ? SubmitNew(space, in asked, queueName, key, batch) : new ItemResult(earlier);
     }
 
     private ItemResult SubmitNew(

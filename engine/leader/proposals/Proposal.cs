@@ -13,7 +13,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     private const int BytesPerJob = 32;
 
     private readonly TaskCompletionSource<AppliedCommand> _completion = new();
-    private readonly Command _whole = command;
+    private Command _whole = command;
 
     // The combined result and item count of the parts applied so far.
     private Result? _partialResult;
@@ -73,19 +73,22 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     {
         if (!ReferenceEquals(Command, _whole))
         {
-            result = _partialResult = _partialResult is null ? result : new Result(
+            _partialResult = _partialResult is null ? result : new Result(
                 result.Code, [.. _partialResult.Items, .. result.Items],
                 [.. _partialResult.Rejected, .. result.Rejected],
                 result.Number);
-            var (count, all) = (CommandSplitter.CountOf(Command), CommandSplitter.CountOf(_whole));
+            var count = CommandSplitter.CountOf(Command);
             _done += count;
-            if (result.Code == ResultCode.Done && _done < all)
+
+            // Items are usually of similar size, so start the next part at three times the previous item count.
+            // TryHalve then halves it until it fits.
+            if (result.Code == ResultCode.Done && NextPart(3 * count) is { } next)
             {
-                // Items are usually of similar size, so start the next part at three times the previous item count.
-                // TryHalve then halves it until it fits.
-                Command = CommandSplitter.Take(_whole, _done..(int)Math.Min(all, _done + (3L * count)));
+                Command = next;
                 return;
             }
+
+            result = _partialResult;
         }
 
         _completion.TrySetResult(new AppliedCommand(result, index, clockMs));
@@ -101,6 +104,41 @@ internal sealed class Proposal(ulong id, string caller, Command command)
             // Mark the exception as observed, in case the caller is no longer awaiting the task.
             _ = _completion.Task.Exception;
         }
+    }
+
+    private Command? NextPart(int itemsMax)
+    {
+        var results = _partialResult!.Items;
+        if (_whole is SubmitJobs or SubmitBlock && Array.Exists(results, static item => SubmitOrder.IsLimit(item.Code)))
+        {
+            if (_whole is SubmitBlock block)
+            {
+                (_whole, _done, itemsMax) = (block.Split(), results.Length, itemsMax * JobBlock.PartJobs);
+            }
+
+            itemsMax = RejectOvertaking((SubmitJobs)_whole, itemsMax);
+        }
+
+        var end = Math.Min(CommandSplitter.CountOf(_whole), _done + itemsMax);
+        return _done < end ? CommandSplitter.Take(_whole, _done..end) : null;
+    }
+
+    // The engine applies SubmitOrder only within a part. This rejects the next jobs that would overtake a job of an
+    // earlier part, and returns how many jobs follow before another such job.
+    private int RejectOvertaking(SubmitJobs submit, int jobsMax)
+    {
+        var results = new ItemResult[submit.Jobs.Length];
+        _partialResult!.Items.CopyTo(results, 0);
+        while (_done < results.Length && RejectionOf(_done) is not ResultCode.Done and var code)
+        {
+            results[_done++] = new ItemResult(code);
+        }
+
+        _partialResult = _partialResult with { Items = results[.._done] };
+        return Enumerable.Range(_done, Math.Min(jobsMax, results.Length - _done))
+            .TakeWhile(job => RejectionOf(job) == ResultCode.Done).Count();
+
+        ResultCode RejectionOf(int job) => SubmitOrder.RejectionOf(submit, results.AsSpan(0, _done), job);
     }
 
     private static int BytesOf(SubmitJobs submit)

@@ -4,7 +4,8 @@ using Sched.Engine;
 namespace Sched.Tests.Model;
 
 /// <summary>
-/// Rules for submits: a repeated ID creates no second job, and each item is accepted or rejected independently.
+/// Rules for submits: a repeated ID creates no second job, and no job overtakes an earlier job of its key that a limit
+/// rejected.
 /// </summary>
 internal sealed class SubmitRules(ModelState state)
 {
@@ -23,7 +24,8 @@ internal sealed class SubmitRules(ModelState state)
             if (spec.Follows is not { } owed)
             {
                 var named = state.FindBatch(submit.Namespace, Encoding.UTF8.GetString(spec.Batch.Span));
-                CheckItem(space, spec, submit.Queues[spec.Queue], named, itemResult, $"item {i}", records);
+                var earlier = EarlierLimitOf(submit, result, i);
+                CheckItem(space, spec, submit.Queues[spec.Queue], named, itemResult, $"item {i}", records, earlier);
                 continue;
             }
 
@@ -56,9 +58,30 @@ internal sealed class SubmitRules(ModelState state)
         }
     }
 
+    private static ResultCode? EarlierLimitOf(SubmitJobs submit, Result result, int index)
+    {
+        return Enumerable.Range(0, index)
+            .Where(i => SubmitOrder.IsLimit(result.Items[i].Code) && KeysOf(i).Intersect(KeysOf(index)).Any())
+            .Select(i => (ResultCode?)result.Items[i].Code).LastOrDefault();
+
+        IEnumerable<(string? Queue, string Key)> KeysOf(int i)
+        {
+            var job = submit.Jobs[i];
+            if (!job.Spec.Key.IsEmpty)
+            {
+                yield return (submit.Queues[job.Queue], Convert.ToHexString(job.Spec.Key.Span));
+            }
+
+            if (job.Spec.Unique is { } rule)
+            {
+                yield return (null, Convert.ToHexString(rule.Key.Span));
+            }
+        }
+    }
+
     private void CheckItem(
         ModelNamespace? space, NewJob spec, string queueName, ModelBatch? batch, ItemResult result, string about,
-        RecordRules records)
+        RecordRules records, ResultCode? earlier = null)
     {
         if (space is null)
         {
@@ -81,9 +104,9 @@ internal sealed class SubmitRules(ModelState state)
         }
 
         var dueMs = spec.DueIsDelay ? state.ClockMs + spec.DueMs : spec.DueMs;
-        if (dueMs > DueMsMax)
+        if (earlier is not null || dueMs > DueMsMax)
         {
-            Expect.Answer(result, ResultCode.DueOutOfRange, null, about);
+            Expect.Answer(result, earlier ?? ResultCode.DueOutOfRange, null, about);
             return;
         }
 

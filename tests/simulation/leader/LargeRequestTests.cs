@@ -55,6 +55,31 @@ public sealed class LargeRequestTests : IDisposable
         Assert.Equal(command is AckRuns ? Limits.RunsPerGrant : 0, applied.Result.Rejected.Length);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    public void A_job_that_a_quota_rejects_is_not_overtaken_in_the_same_or_a_later_entry(int jobsBetween)
+    {
+        Propose(new PutNamespace("default", CreateQueues: true) { Limits = new(PayloadBytes: 10_000) });
+        var unique = new UniqueRule("u"u8.ToArray(), UniqueScope.WhileActive, UniqueConflict.Reject);
+        NewJob[] large = [Job("a", Payload), .. Enumerable.Repeat(Job("", Payload), jobsBetween)];
+        NewJob[] small =
+        [
+            Job("a"), Job("b"), Job("a") with { Queue = 1 }, Job("a", rule: unique), Job(""), Job("", rule: unique),
+        ];
+
+        var results = Propose(new SubmitJobs("default", ["q", "other"], [.. large, .. small])).Result.Items;
+
+        var (done, full) = (ResultCode.Done, ResultCode.PayloadQuota);
+        Assert.Equal(
+            [.. large.Select(_ => full), full, done, done, full, done, full], results.Select(static item => item.Code));
+
+        static NewJob Job(string key, byte[]? body = null, UniqueRule? rule = null) => new()
+        {
+            Spec = new JobSpec { Key = Encoding.UTF8.GetBytes(key), Body = body, Unique = rule },
+        };
+    }
+
     [Fact]
     public void Pending_schedule_changes_use_bounded_memory()
     {

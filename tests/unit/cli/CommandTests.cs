@@ -70,6 +70,20 @@ public sealed class CommandTests
     }
 
     [Fact]
+    public async Task No_more_lines_are_sent_after_a_quota_rejects_a_job_with_a_key()
+    {
+        var terminal = NewTerminal(string.Join('\n', Enumerable.Repeat("""{"type":"t","key":"k"}""", 4_001)));
+        terminal.Cluster.Serve =
+            static _ => throw FakeCluster.Error(StatusCode.ResourceExhausted, "QUOTA_EXCEEDED");
+
+        Assert.Equal(Sched.Cli.ExitCodes.Rejected, await terminal.RunAsync("job submit --from - -o json"));
+
+        Assert.Single(terminal.Cluster.Endpoints);
+        using var summary = JsonDocument.Parse(terminal.Error);
+        Assert.Equal(1, summary.RootElement.GetProperty("resume_from_line").GetInt32());
+    }
+
+    [Fact]
     public async Task A_mistake_in_the_last_line_of_a_file_is_found_before_anything_is_sent()
     {
         var file = Path.GetTempFileName();

@@ -45,7 +45,7 @@ public interface IJobWriter
 
     /// <summary>
     /// Submits a job for each message. If a direct call throws, some of the jobs may have been submitted; give them IDs
-    /// to repeat the call safely.
+    /// to repeat the call safely. A direct call submits the jobs of each key in the order of the messages.
     /// </summary>
     /// <typeparam name="T">The message type.</typeparam>
     /// <param name="messages">The messages.</param>

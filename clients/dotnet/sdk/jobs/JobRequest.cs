@@ -16,7 +16,7 @@ public sealed record JobRequest
     /// The protobuf message that backs the properties. <see cref="Due"/> and <see cref="Delay"/> are stored separately
     /// because they share a oneof. <see cref="Payload"/> is also separate, to avoid copying it until the job is sent.
     /// </summary>
-    private V1.JobSpec Proto { get; init; } = new();
+    internal V1.JobSpec Proto { get; private init; } = new();
 
     /// <summary>
     /// Whether the client must generate the job's ID. It never does for a job in a batch, because a restarted

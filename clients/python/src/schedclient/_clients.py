@@ -152,7 +152,7 @@ class Sched(_Client):
         return self._core.submit(self.prepare(type, payload, **options), JobHandle)
 
     def submit_many(self, jobs: Iterable[PreparedJob[R]]) -> list[JobHandle[R]]:
-        """Submits prepared jobs. Raises ``SubmitManyError`` if any job is rejected."""
+        """Submits prepared jobs, in order. Raises ``SubmitManyError`` if any job is rejected."""
         return self._core.submit_many(jobs, JobHandle)
 
     def set(self, key: str, job: PreparedJob[R], /) -> JobHandle[R]:
@@ -222,7 +222,7 @@ class AsyncSched(_Client):
         return await self._core.submit_async(self.prepare(type, payload, **options), AsyncJobHandle)
 
     async def submit_many(self, jobs: Iterable[PreparedJob[R]]) -> list[AsyncJobHandle[R]]:
-        """Submits prepared jobs. Raises ``SubmitManyError`` if any job is rejected."""
+        """Submits prepared jobs, in order. Raises ``SubmitManyError`` if any job is rejected."""
         return await self._core.submit_many_async(jobs, AsyncJobHandle)
 
     async def set(self, key: str, job: PreparedJob[R], /) -> AsyncJobHandle[R]:

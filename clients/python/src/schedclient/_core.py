@@ -5,7 +5,7 @@ import contextlib
 import os
 import secrets
 import time
-from collections.abc import AsyncGenerator, Callable, Iterable, Sequence
+from collections.abc import AsyncGenerator, Callable, Coroutine, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
@@ -14,7 +14,7 @@ from ._codec import UNTYPED, FunctionCodec, ValueCodec, encode_request, payload_
 from ._errors import SchedError, SubmitManyError
 from ._models import BatchInfo, JobInfo, Json
 from ._options import CONTINUATIONS, PreparedJob, merge_options
-from ._submitter import Outcome, Submitter
+from ._submitter import Outcome, Submitter, order_keys
 from ._transport import Transport, back_off, segment
 
 H = TypeVar("H")
@@ -82,12 +82,12 @@ class Core:
 
     def submit_many(self, jobs: Iterable[PreparedJob[Any]], new_handle: HandleFactory[H]) -> list[H]:
         jobs = list(jobs)
-        outcomes = _io.block_on(self.submitter.submit_many([self._encode(job) for job in jobs]))
+        outcomes = _io.block_on(self._submit_all(jobs))
         return self._handles(jobs, outcomes, new_handle)
 
     async def submit_many_async(self, jobs: Iterable[PreparedJob[Any]], new_handle: HandleFactory[H]) -> list[H]:
         jobs = list(jobs)
-        outcomes = await _io.run(self.submitter.submit_many([self._encode(job) for job in jobs]))
+        outcomes = await _io.run(self._submit_all(jobs))
         return self._handles(jobs, outcomes, new_handle)
 
     async def trigger(self, name: str, payload: object, operation_id: str | None, new_handle: HandleFactory[H]) -> H:
@@ -150,6 +150,11 @@ class Core:
                     raise
             await back_off(failures)
             failures += 1
+
+    def _submit_all(self, jobs: Sequence[PreparedJob[Any]]) -> Coroutine[Any, Any, list[Outcome]]:
+        """Encodes the jobs on the caller's thread, which has the trace context."""
+        encoded = [self._encode(job) for job in jobs]
+        return self.submitter.submit_many(encoded, [order_keys(job._options) for job in jobs])
 
     def _encode(self, job: PreparedJob[Any]) -> bytes:
         spec = self.spec_of(check_prepared(job))

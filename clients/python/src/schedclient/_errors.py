@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from ._models import JobInfo
 
-UNKNOWN, INVALID_ARGUMENT, DEADLINE_EXCEEDED, PERMISSION_DENIED, RESOURCE_EXHAUSTED, UNAVAILABLE = 2, 3, 4, 7, 8, 14
+UNKNOWN, INVALID_ARGUMENT, DEADLINE_EXCEEDED, PERMISSION_DENIED, RESOURCE_EXHAUSTED = 2, 3, 4, 7, 8
+INTERNAL, UNAVAILABLE = 13, 14
 
 
 class SchedError(Exception):
@@ -38,6 +39,9 @@ class SchedError(Exception):
 
 class SubmitManyError(SchedError):
     """Some jobs of ``submit_many`` were rejected. The reason and metadata are those of the first rejection.
+
+    If a job fails with a transient error or exceeds a quota, the later jobs of its key fail with the same error, so
+    that resubmitting the failed jobs keeps their order.
 
     Attributes:
         results: For each job in order, its handle or its ``SchedError``.

@@ -6,10 +6,18 @@ import contextlib
 import contextvars
 import time
 from collections import defaultdict, deque
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 
-from ._errors import INVALID_ARGUMENT, PERMISSION_DENIED, SchedError, error_from_json
+from ._errors import (
+    INTERNAL,
+    INVALID_ARGUMENT,
+    PERMISSION_DENIED,
+    RESOURCE_EXHAUSTED,
+    UNKNOWN,
+    SchedError,
+    error_from_json,
+)
 from ._io import IoThread, check_can_block
 from ._models import Json
 from ._transport import Transport, back_off
@@ -27,6 +35,31 @@ class _Submission:
     job: bytes
     future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]
     deadline: float
+    keys: Sequence[str] = ()
+
+
+class _KeyOrder:
+    """Sends consecutive requests, without the jobs that would overtake a failed job that may be submitted again."""
+
+    def __init__(self, send: Callable[[Sequence[_Submission]], Awaitable[list[Outcome]]]) -> None:
+        self._send = send
+        self._failures: dict[str, SchedError] = {}
+
+    async def send(self, jobs: Sequence[_Submission]) -> list[Outcome]:
+        outcomes: dict[int, Outcome] = {}
+        for i, job in enumerate(jobs):
+            if error := next((self._failures[key] for key in job.keys if key in self._failures), None):
+                outcomes[i] = self._record(job, error)
+        if sent := [i for i in range(len(jobs)) if i not in outcomes]:
+            for i, outcome in zip(sent, await self._send([jobs[i] for i in sent]), strict=True):
+                outcomes[i] = self._record(jobs[i], outcome)
+        return [outcomes[i] for i in range(len(jobs))]
+
+    def _record(self, job: _Submission, outcome: Outcome) -> Outcome:
+        if isinstance(outcome, SchedError) and outcome.reason != "MESSAGE_TOO_LARGE":
+            invites_retry = outcome.transient or outcome.code in (RESOURCE_EXHAUSTED, INTERNAL, UNKNOWN)
+            self._failures |= dict.fromkeys(job.keys if invites_retry else (), outcome)
+        return outcome
 
 
 class Submitter:
@@ -54,22 +87,25 @@ class Submitter:
         self._enqueue(job, future)
         return future
 
-    async def submit_many(self, jobs: Sequence[bytes]) -> list[Outcome]:
-        """Submits jobs in order, one request at a time, so that other callers need not wait for all of them."""
+    async def submit_many(self, jobs: Sequence[bytes], keys: Sequence[Sequence[str]]) -> list[Outcome]:
+        """Submits jobs in order, one request at a time, so that other callers need not wait for all of them.
+
+        ``keys`` has the result of ``order_keys`` for each job.
+        """
         outcomes: list[Outcome] = []
-        remaining = deque(jobs)
+        order = _KeyOrder(self._send)
 
         # Cancelling this coroutine ends its retries, so the jobs need no futures of their own.
         unused = concurrent.futures.Future[Outcome]()
-        while remaining:
-            count = _count_that_fits([len(remaining[i]) for i in range(min(len(remaining), MAX_JOBS_PER_REQUEST))])
+        while (start := len(outcomes)) < len(jobs):
+            end = start + _count_that_fits([len(job) for job in jobs[start : start + MAX_JOBS_PER_REQUEST]])
             deadline = time.monotonic() + self._transport.timeout
-            sent = await self._send([_Submission(remaining.popleft(), unused, deadline) for _ in range(count)])
+            sent = await order.send([_Submission(jobs[i], unused, deadline, keys[i]) for i in range(start, end)])
             outcomes += sent
 
             # Without this, an unreachable cluster would cost one timeout per request.
             if isinstance(last := sent[-1], SchedError) and last.transient:
-                return outcomes + [last] * len(remaining)
+                return outcomes + [last] * (len(jobs) - end)
         return outcomes
 
     def _enqueue(self, job: bytes, future: asyncio.Future[Outcome] | concurrent.futures.Future[Outcome]) -> None:
@@ -155,12 +191,20 @@ class Submitter:
                 return [error] * len(jobs)
 
             # One malformed job fails the whole request. Bisect, so that it does not fail the jobs of other callers.
-            half = len(jobs) // 2
-            return await self._send_once(jobs[:half], deadline) + await self._send_once(jobs[half:], deadline)
+            half, order = len(jobs) // 2, _KeyOrder(lambda some: self._send_once(some, deadline))
+            return await order.send(jobs[:half]) + await order.send(jobs[half:])
         return [
             error_from_json(result["error"]) if "error" in result else result["submitted"]
             for _, result in zip(jobs, response["results"], strict=True)
         ]
+
+
+def order_keys(options: Json) -> list[str]:
+    """Returns the keys whose jobs keep their order: the queue with the fairness key, and the unique key."""
+    keys = [f"{options.get('queue') or 'default'}\n{key}"] if (key := options.get("key")) else []
+    if unique := options.get("unique"):
+        keys.append(f"\n{unique.get('key') if isinstance(unique, dict) else unique}")
+    return keys
 
 
 def _count_that_fits(sizes: Sequence[int]) -> int:

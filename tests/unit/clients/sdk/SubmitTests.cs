@@ -202,6 +202,71 @@ public sealed class SubmitTests
         Assert.Equal(Enumerable.Range(0, 1_000).Select(i => $"{i}"), results.Select(result => result.Job!.Id));
     }
 
+    [Theory]
+    [InlineData("key", false)]
+    [InlineData("unique key", false)]
+    [InlineData("key in another queue", true)]
+    [InlineData("none", true)]
+    public void The_requests_of_a_call_are_concurrent_unless_they_share_a_key(string shared, bool isConcurrent)
+    {
+        using var client = NewClient(options => options with { MaxJobsPerRequest = 1 });
+        var (keyed, unique) = (Mail with { Key = "k" }, Mail with { Unique = new() { Key = "k" } });
+        JobRequest[] jobs = shared switch
+        {
+            "key" => [keyed, keyed],
+            "unique key" => [unique, unique with { Queue = "other" }],
+            "key in another queue" => [keyed, keyed with { Queue = "other" }],
+            _ => [keyed, unique],
+        };
+
+        _ = client.SubmitManyAsync(jobs, Cancelled);
+
+        var first = _cluster.NextCall();
+        Assert.Equal(isConcurrent, _cluster.HasCall);
+        first.Answer.SetResult(Accept(first));
+        Assert.Single(_cluster.NextCall().Request<SubmitJobsRequest>().Jobs);
+    }
+
+    [Theory]
+    [InlineData(StatusCode.Unavailable, ErrorReasons.CommitUnknown, "c")]
+    [InlineData(StatusCode.ResourceExhausted, ErrorReasons.QuotaExceeded, "c")]
+    [InlineData(StatusCode.InvalidArgument, ErrorReasons.InvalidField, "bcd")]
+    public void A_job_that_may_be_resubmitted_is_not_overtaken(StatusCode code, string reason, string expected)
+    {
+        var accepted = "";
+        _cluster.Serve = call => Accept(call, job =>
+        {
+            accepted += job.Id == "a" ? "" : job.Id;
+            return job.Id == "a" ? new ItemError { Code = (int)code, Reason = reason } : null;
+        });
+        using var client = NewClient(options => options with { MaxJobsPerRequest = 1 });
+        var unique = new Sched.Sdk.UniqueKey { Key = "u" };
+
+        var results = Finish(client.SubmitManyAsync(
+            [
+                Mail with { Id = "a", Key = "k" }, Mail with { Id = "b", Key = "k", Unique = unique },
+                Mail with { Id = "c", Key = "other" }, Mail with { Id = "d", Unique = unique },
+            ],
+            Cancelled));
+
+        Assert.Equal(expected, accepted);
+        Assert.Equal(
+            "abcd".Select(id => ($"{id}", expected.Contains(id, StringComparison.Ordinal) ? null : reason)),
+            results.Select(static result => (result.Id, result.Error?.Reason)));
+    }
+
+    [Fact]
+    public void Jobs_of_one_key_that_exceed_the_request_size_are_sent_one_request_at_a_time()
+    {
+        using var client = NewClient();
+        var large = Mail with { Key = "k", Payload = new byte[60_000] };
+
+        _ = client.SubmitManyAsync([.. Enumerable.Repeat(large, 100)], Cancelled);
+
+        Assert.InRange(_cluster.NextCall().Request<SubmitJobsRequest>().Jobs.Count, 1, 99);
+        Assert.False(_cluster.HasCall);
+    }
+
     [Fact]
     public void A_submit_cancelled_while_queued_sends_nothing()
     {

@@ -1,0 +1,99 @@
+namespace Sched.Sdk.Internal;
+
+/// <summary>
+/// Sends the requests of one call, concurrently unless they share a key: a queue and fairness key, or a unique key. If
+/// a job fails with an error that invites a retry, the later jobs of its key get that error and are not sent.
+/// </summary>
+/// <typeparam name="T">A job.</typeparam>
+/// <param name="specOf">Returns a job's fields.</param>
+/// <param name="send">Sends jobs, retries them, and returns their final results.</param>
+/// <param name="fail">Returns the result of a job that is not sent.</param>
+internal sealed class SubmitPipeline<T>(
+    Func<T, V1.JobSpec> specOf,
+    Func<T[], Task<IReadOnlyList<SubmitResult>>> send,
+    Func<T, SchedException, SubmitResult> fail)
+{
+    private readonly Dictionary<OrderKey, SchedException> _failures = [];
+
+    /// <summary>Returns the results in the order of the jobs.</summary>
+    public async Task<IReadOnlyList<SubmitResult>> SendAsync(IEnumerable<T[]> requests)
+    {
+        var results = new List<SubmitResult>();
+        var inFlight = new Queue<(HashSet<OrderKey> Keys, Task<SubmitResult[]> Results)>();
+        foreach (var jobs in requests)
+        {
+            var keys = jobs.SelectMany(KeysOf).ToHashSet();
+            while (inFlight.Count == SubmitLane.RequestsInFlightMax || inFlight.Any(each => each.Keys.Overlaps(keys)))
+            {
+                results.AddRange(await inFlight.Dequeue().Results);
+            }
+
+            inFlight.Enqueue((keys, SendOneAsync(jobs)));
+        }
+
+        while (inFlight.TryDequeue(out var last))
+        {
+            results.AddRange(await last.Results);
+        }
+
+        return results;
+    }
+
+    private async Task<SubmitResult[]> SendOneAsync(T[] jobs)
+    {
+        var (results, sent) = (new SubmitResult[jobs.Length], new List<int>(jobs.Length));
+        for (var i = 0; i < jobs.Length; i++)
+        {
+            if (_failures.Count > 0 && FailureAhead(jobs[i]) is { } error)
+            {
+                results[i] = Record(jobs[i], fail(jobs[i], error));
+            }
+            else
+            {
+                sent.Add(i);
+            }
+        }
+
+        if (sent.Count > 0)
+        {
+            foreach (var (i, result) in sent.Zip(await send([.. sent.Select(position => jobs[position])])))
+            {
+                results[i] = Record(jobs[i], result);
+            }
+        }
+
+        return results;
+    }
+
+    private SchedException? FailureAhead(T job) =>
+        KeysOf(job).Select(key => _failures.GetValueOrDefault(key)).FirstOrDefault(static error => error is not null);
+
+    private SubmitResult Record(T job, SubmitResult result)
+    {
+        if (result.Error is { } error && InvitesRetry(error))
+        {
+            foreach (var key in KeysOf(job))
+            {
+                _failures[key] = error;
+            }
+        }
+
+        return result;
+    }
+
+    private static bool InvitesRetry(SchedException error) => error.Reason != ErrorReasons.MessageTooLarge
+        && error.Code is ErrorCode.Unavailable or ErrorCode.ResourceExhausted or ErrorCode.DeadlineExceeded
+            or ErrorCode.Internal or ErrorCode.Unknown;
+
+    private OrderKey[] KeysOf(T job)
+    {
+        var spec = specOf(job);
+        OrderKey[] unique = spec.Unique is { } rule ? [new OrderKey(Queue: null, rule.Key)] : [];
+        return spec.Key.Length == 0
+            ? unique
+            : [new OrderKey(spec.Queue.OrNull() ?? "default", spec.Key), .. unique];
+    }
+
+    // A unique key has no queue.
+    private readonly record struct OrderKey(string? Queue, string Key);
+}
