@@ -234,6 +234,13 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         return await _sessions.RenewAsync(session, token, progress);
     }
 
+    /// <summary>Handles a polling worker's keep-alive. Returns false if the session is not open.</summary>
+    public async Task<bool> RenewSessionAsync(SessionId session, string address, int? slots)
+    {
+        await WhenServingAsync();
+        return await _sessions.RenewSessionAsync(session, address, slots);
+    }
+
     /// <summary>The leader's view of a session's worker, or null if the session is not open.</summary>
     public WorkerView? FindWorker(uint session) => _sessions.FindWorker(session);
 

@@ -34,6 +34,8 @@ internal abstract class StreamingWorkerService
 
     public abstract Task<AckLeaseResponse> AckLease(AckLeaseRequest request, ServerCallContext context);
 
+    public abstract Task<RenewSessionResponse> RenewSession(RenewSessionRequest request, ServerCallContext context);
+
     public abstract Task<SendOutputResponse> SendOutput(SendOutputRequest request, ServerCallContext context);
 
     public abstract Task<ListWorkersResponse> ListWorkers(ListWorkersRequest request, ServerCallContext context);
@@ -57,6 +59,8 @@ internal abstract class StreamingWorkerService
         Add<PollJobsRequest, PollJobsResponse>(binder, nameof(PollJobs), service is null ? null : service.PollJobs);
         Add<AckLeaseRequest, AckLeaseResponse>(
             binder, nameof(AckLease), service is null ? null : service.AckLease);
+        Add<RenewSessionRequest, RenewSessionResponse>(
+            binder, nameof(RenewSession), service is null ? null : service.RenewSession);
         Add<SendOutputRequest, SendOutputResponse>(
             binder, nameof(SendOutput), service is null ? null : service.SendOutput);
         Add<ListWorkersRequest, ListWorkersResponse>(

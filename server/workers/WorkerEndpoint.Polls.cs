@@ -33,6 +33,7 @@ internal sealed partial class WorkerEndpoint
         {
             NewId = id,
             IsWithoutStream = true,
+            DeclaredSlots = request.HasSlots ? request.Slots : null,
             IsForOneTake = id is null || request.Once,
         };
         var wait = TimeSpan.FromMilliseconds(
@@ -88,6 +89,21 @@ internal sealed partial class WorkerEndpoint
         });
     }
 
+    public override Task<RenewSessionResponse> RenewSession(RenewSessionRequest request, ServerCallContext context)
+    {
+        var session = IdOf(request.Session)
+            ?? throw ApiErrors.InvalidField("session", "pass the 'session' of the worker's polls.").ToException();
+        ApiErrors.ThrowIf(ErrorOfSlots(request.Slots));
+        var client = CallerHeaders.ClientOf(context.GetHttpContext());
+        return node.Scheduler.RunAsync(async () =>
+        {
+            ApiErrors.ThrowIf(ErrorOf(session, Caller.Of(context).Principal));
+            return await node.Runtime.RenewSessionAsync(session, client, request.HasSlots ? request.Slots : null)
+                ? new RenewSessionResponse()
+                : throw ApiErrors.Of(ResultCode.SessionExpired, request.Session)!.ToException();
+        });
+    }
+
     /// <summary>Validates the fields of a poll request, without reading the cluster state.</summary>
     public static ApiError? ErrorOf(PollJobsRequest request) =>
         FieldValidator.Name("queue", request.Queue)
@@ -97,6 +113,7 @@ internal sealed partial class WorkerEndpoint
             ? ApiErrors.InvalidField("session", "use a new UUID for each polling loop, for example from uuidgen.")
             : null)
         | (request.Max is < 0 or > TakeMax ? ApiErrors.InvalidField("max", $"it must be 1 to {TakeMax}.") : null)
+        | ErrorOfSlots(request.Slots)
         | (request.Wait is { } wait && Times.BoundedMs(wait) is < 0 or > WaitMsMax
             ? ApiErrors.InvalidField("wait", "it must be at most 1m. Poll again to wait longer.")
             : null)
@@ -106,6 +123,9 @@ internal sealed partial class WorkerEndpoint
         | (request.HeldLeases.Any(static each => !LeaseName.TryParse(each, out _))
             ? ApiErrors.InvalidField("held_leases", "pass the 'lease' of each job that the worker is still running.")
             : null);
+
+    private static ApiError? ErrorOfSlots(int slots) =>
+        slots < 0 ? ApiErrors.InvalidField("slots", "it must not be negative.") : null;
 
     private static ApiError? ErrorOfProgress(AckLeaseRequest request) =>
         request.Progress is not { } progress ? null

@@ -13,6 +13,9 @@ const RESPONSE_MS = 15_000;
 // A stream without any data for this long is opened again, in case its connection is dead.
 const STREAM_IDLE_MS = 60_000;
 
+/** The headers of every request, without the API token. */
+export const HEADERS = { "content-type": "application/json", "sched-client": "schedclient-node" };
+
 const UNKNOWN = 2;
 const TRANSIENT_STATUSES = [429, 502, 503, 504];
 const NOT_CONNECTED = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN"];
@@ -55,12 +58,17 @@ export class Transport {
     this.#namespace = settings.namespace;
   }
 
-  /** The request headers. The token file is read every time, so that the API token can be rotated. */
-  headers(): Record<string, string> {
+  /** The API token, or the file that contains it. */
+  get credentials(): { token: string | undefined; tokenFile: string | undefined } {
     const { SCHED_TOKEN, SCHED_TOKEN_FILE } = process.env;
-    const token = (this.#token ?? (SCHED_TOKEN_FILE ? readFileSync(SCHED_TOKEN_FILE, "utf8") : SCHED_TOKEN))?.trim();
-    const headers = { "content-type": "application/json", "sched-client": "schedclient-node" };
-    return token ? { ...headers, authorization: `Bearer ${token}` } : headers;
+    return { token: this.#token ?? SCHED_TOKEN, tokenFile: this.#token === undefined ? SCHED_TOKEN_FILE : undefined };
+  }
+
+  // The token file is read every time, so that the API token can be rotated.
+  #headers(): Record<string, string> {
+    const { token: given, tokenFile } = this.credentials;
+    const token = (tokenFile ? readFileSync(tokenFile, "utf8") : given)?.trim();
+    return token ? { ...HEADERS, authorization: `Bearer ${token}` } : HEADERS;
   }
 
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<T> {
@@ -68,7 +76,7 @@ export class Transport {
     const body = typeof options.body === "object" ? JSON.stringify(options.body) : (options.body as string | undefined);
     const deadline = performance.now() + retryMs;
     for (let failures = 0; ; failures++) {
-      const [endpoint, headers] = [this.endpoints.current, this.headers()];
+      const [endpoint, headers] = [this.endpoints.current, this.#headers()];
       try {
         const response = await this.#send(
           endpoint,
@@ -89,7 +97,7 @@ export class Transport {
   /** Yields server-sent events, and reconnects whenever the stream ends, until the caller stops iterating. */
   async *events<T>(path: string, signal: AbortSignal | undefined): AsyncGenerator<T, never> {
     for (let failures = 0; ; failures++) {
-      const [endpoint, headers] = [this.endpoints.current, { ...this.headers(), accept: "text/event-stream" }];
+      const [endpoint, headers] = [this.endpoints.current, { ...this.#headers(), accept: "text/event-stream" }];
       try {
         const response = await this.#send(endpoint, path, { method: "GET", headers, timeout: STREAM_IDLE_MS, signal });
         if (response.statusCode !== 200) await read(endpoint, response);

@@ -1,9 +1,11 @@
 // The application of the worker processes in process.test.ts.
+import { writeSync } from "node:fs";
 import { Sched } from "schedclient";
 
 export const sched = new Sched();
 
 sched.job("block", {}, (ms: number) => {
+  writeSync(1, "blocking\n");
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 });
 sched.job("hang", {}, () => new Promise(() => console.log("hanging")));

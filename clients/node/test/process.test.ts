@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import type { WorkerOptions } from "schedclient";
-import { connect, Program } from "./support.js";
+import { connect, eventually, type Json, Program } from "./support.js";
 
 const CLI = [process.execPath, "dist/cli.js", "build/app.js"];
 
@@ -27,6 +27,25 @@ describe("worker process", { concurrency: true }, () => {
     const { state, attempts } = await handle.wait();
     assert.deepEqual([state, attempts], ["SUCCEEDED", 1]);
     await worker.prints(handle.id);
+  });
+
+  it("a blocked worker is listed with each queue's slots, and a suspended worker loses its sessions", async (t) => {
+    const options = { sessionTtl: "10s", concurrency: 3, queues: ["default", "idle"] } as const;
+    const { sched, read, worker } = await start(t, script("runWorker", options));
+    const workers = async (): Promise<Json[]> => (await read("workers")).workers;
+    await eventually(async () => (await workers()).length === 2);
+    await sched.job<number>("block").submit(600_000);
+
+    // The thread prints this after half a TTL at most, when the last poll has ended.
+    await worker.prints("The event loop is blocked");
+    const listed = (await workers()).map((each) => [each.queues[0], each.slots, each.running, each.unresponsive_since]);
+    assert.deepEqual(listed.sort(), [
+      ["default", 3, 1, undefined],
+      ["idle", 3, undefined, undefined],
+    ]);
+
+    worker.process.kill("SIGSTOP");
+    await eventually(async () => (await workers()).length === 0);
   });
 
   it("an event loop that stays blocked after a run timeout kills the process", async (t) => {

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { Sched } from "schedclient";
-import { connect, deferred, Program, proxy } from "./support.js";
+import { connect, deferred, eventually, freePort, Program, proxy } from "./support.js";
 
 const directory = mkdtempSync(join(tmpdir(), "tls-"));
 const caFile = join(directory, "ca.pem");
@@ -17,20 +17,34 @@ const tls = { cert: readFileSync(caFile), key: readFileSync(join(directory, "key
 after(() => rmSync(directory, { recursive: true }));
 
 describe("CA file", { concurrency: true }, () => {
-  it("applies to the heartbeat thread", async (t) => {
+  it("applies to the keep-alive thread, which fails over and reads a rotated token file", async (t) => {
     const { sched, namespace } = await connect();
-    const heartbeat = deferred();
-    const url = await proxy(t, ({ body, pass }) => (body.heartbeat ? heartbeat.resolve() : pass()), tls);
+    const tokens = new Set<unknown>();
+    const url = await proxy(
+      t,
+      ({ path, request, pass }) => {
+        if (path.endsWith(":renew")) tokens.add(request.headers.authorization);
+        return pass();
+      },
+      tls,
+    );
     const script = `
       import { sched } from "./build/app.js";
       await sched.runWorker({ sessionTtl: "10s" });`;
-    const env = { SCHED_ENDPOINTS: url, SCHED_NAMESPACE: namespace, SCHED_CA_FILE: caFile };
-    new Program(t, [process.execPath, "--input-type=module", "-e", script], env);
-
-    // The handler blocks the main thread, so only the heartbeat thread can send a request.
+    const tokenFile = join(directory, "token");
+    writeFileSync(tokenFile, "old\n");
+    const worker = new Program(t, [process.execPath, "--input-type=module", "-e", script], {
+      SCHED_ENDPOINTS: `https://127.0.0.1:${await freePort()},${url}`,
+      SCHED_NAMESPACE: namespace,
+      SCHED_CA_FILE: caFile,
+      SCHED_TOKEN_FILE: tokenFile,
+    });
     await sched.job<number>("block").submit(600_000);
+    await worker.prints("blocking");
 
-    await heartbeat.promise;
+    writeFileSync(tokenFile, "new\n");
+
+    await eventually(() => tokens.has("Bearer new"));
   });
 
   it("applies to health checks", async (t) => {

@@ -203,6 +203,21 @@ describe("worker", { concurrency: 6 }, () => {
     assert.deepEqual([await stopped, (await handle.get()).state], ["WORKER_STOPPING", "READY"]);
   });
 
+  it("a full worker is listed with its slots, and with none while it stops", async (t) => {
+    const { sched, read } = await connect();
+    const finished = deferred();
+    await sched.job<number>("t", {}, () => finished.promise).submitMany([1, 2, 3]);
+    const worker = work(t, sched, { concurrency: 3, shutdownTimeout: "1h" });
+    t.after(() => finished.resolve());
+    const listed = async () => (await read("workers")).workers[0];
+
+    await eventually(async () => (await listed())?.leased === 3);
+    assert.equal((await listed()).slots, 3);
+
+    void worker.stop();
+    await eventually(async () => (await listed()).slots === undefined);
+  });
+
   it("a drained worker stops polling all its queues", async (t) => {
     const { sched, read } = await connect();
     const worker = work(t, sched, { queues: ["a", "b"] });
@@ -235,6 +250,7 @@ it("a job from a stale poll response does not start, even if the clock is set ba
   const [delivered, expired, polledAgain] = [deferred(), deferred(), deferred()];
   let [isDelivered, runs] = [false, 0];
   const url = await proxy(t, async ({ path, response, upstream, pass }) => {
+    if (path.endsWith(":renew")) return expired.promise.then(pass);
     if (!path.endsWith(":poll")) return pass();
     if (isDelivered) return expired.promise.then(pass).then(polledAgain.resolve);
     const polled = (await json(await upstream())) as Json;

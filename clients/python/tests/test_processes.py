@@ -82,21 +82,30 @@ async def test_a_worker_without_usable_slots_exits(
     assert (await handle.get()).state is JobState.CANCELLED
 
 
-async def test_heartbeats_continue_while_a_handler_holds_the_gil(tls_proxy: Proxy, name: str, app: Path) -> None:
-    (app / "app.py").write_text(f"{APP}\nsettings.SESSION_TTL_SECONDS = 10")
+async def test_keep_alives_continue_while_a_handler_holds_the_gil(tls_proxy: Proxy, name: str, app: Path) -> None:
     handle = await AsyncSched(tls_proxy.url).submit("hold_gil", queue=name)
+    urls = f"https://127.0.0.1:{free_port()},{tls_proxy.url}"
 
-    async def heartbeats() -> int:
-        return sum("heartbeat" in request.body for request in tls_proxy.requests)
+    async def renewed_sessions() -> set[str]:
+        return {each.path for each in tls_proxy.requests if each.path.endswith(":renew") and each.body["slots"] == 4}
 
-    async with python(tls_proxy.url, app, *WORK, "--queue", name, "--heartbeat-interval", "15") as worker:
+    async with python(urls, app, *WORK, "--queue", name, "--queue", f"{name}-idle", "--session-ttl", "10") as worker:
         await read_until(worker, "started")
-        before = await heartbeats()
-        await eventually(heartbeats, lambda count: count > before)
+        tls_proxy.requests.clear()
+        await eventually(renewed_sessions, lambda sessions: len(sessions) == 2)
         worker.terminate()
         await worker.communicate(b"x")
 
     assert (await handle.wait()).state is JobState.SUCCEEDED
+
+
+async def test_a_suspended_worker_loses_its_session(sched: AsyncSched, url: str, name: str, app: Path) -> None:
+    handle = await sched.submit("read", queue=name, delivery="AT_MOST_ONCE")
+    async with python(url, app, *WORK, "--queue", name, "--session-ttl", "10") as worker:
+        await read_until(worker, "started")
+        worker.send_signal(signal.SIGSTOP)
+
+        assert (await handle.wait()).state is JobState.UNKNOWN
 
 
 async def test_a_forked_process_and_its_parent_can_both_submit(url: str, tmp_path: Path) -> None:

@@ -3,6 +3,7 @@
 import asyncio
 import functools
 import logging
+import sys
 import threading
 from collections.abc import Awaitable, Callable
 from datetime import timedelta
@@ -11,7 +12,7 @@ from typing import Any
 import pytest
 
 from schedclient import AsyncSched, Fail, JobContext, JobState, Progress, Snooze, StopReason, current_job
-from schedclient._worker import host, lease, settings
+from schedclient._worker import host, lease
 
 from .support import Fault, Proxy, Request, eventually
 
@@ -73,6 +74,31 @@ async def test_a_worker_fills_its_slots_and_no_more(sched: AsyncSched, name: str
         jobs = [await handle.wait() for handle in await meet.submit_many([{}] * 12)]
 
     assert (most, {(job.state, job.attempts) for job in jobs}) == (3, {(JobState.SUCCEEDED, 1)})
+
+
+@pytest.mark.parametrize("is_frozen", [False, True])
+async def test_a_full_worker_is_listed_with_its_slots_and_with_none_while_it_stops(
+    proxy: Proxy, sched: AsyncSched, name: str, is_frozen: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    # A frozen application has no keep-alive process.
+    monkeypatch.setattr(sys, "frozen", is_frozen, raising=False)
+    working, finished = AsyncSched(proxy.url), threading.Event()
+    await working.job(queue=name, name="t")(lambda: finished.wait()).submit_many([{}] * 3)
+
+    async def listed() -> list[tuple[int, int]]:
+        workers = (await sched.call("GET", f"/v1/workers?queue={name}"))["workers"]
+        return [(each.get("slots", 0), each.get("leased", 0)) for each in workers]
+
+    async with working.worker(slots=3) as worker:
+        try:
+            await eventually(listed, lambda workers: workers and workers[0][1] == 3)
+            assert await listed() == [(3, 3)]
+            worker.stop()
+            await eventually(listed, lambda workers: workers == [(0, 3)])
+        finally:
+            finished.set()
+
+    assert {each.body["session_ttl"] for each in proxy.requests if each.path.endswith(":poll")} == {"15000ms"}
 
 
 async def test_exceptions_retry_fail_or_snooze(sched: AsyncSched, name: str) -> None:
@@ -259,8 +285,8 @@ async def test_an_old_lease_is_confirmed_before_its_handler_starts(
     handle = await working.job(queue=name, name="t")(lambda: runs.append(len(heartbeats(proxy)))).submit()
     create = lease.Lease.__init__
 
-    def create_after_a_pause(self: lease.Lease, transport: Any, job: Any, queue: str, requested_at: float) -> None:
-        create(self, transport, job, queue, requested_at - settings.SESSION_TTL_SECONDS)
+    def create_after_a_pause(self: lease.Lease, transport: Any, options: Any, job: Any, queue: str, at: float) -> None:
+        create(self, transport, options, job, queue, at - options.session_ttl)
 
     def revoke(request: Request) -> None:
         if is_revoked and "heartbeat" in request.body:
@@ -284,12 +310,12 @@ async def test_a_handler_stops_when_no_heartbeat_has_arrived_for_the_session_ttl
     sched = AsyncSched(proxy.url)
     hanging = Hanging(sched, name)
     monkeypatch.setattr(lease, "RETRY_SECONDS", 0)
-    async with sched.worker(slots=1, heartbeat_interval=0.1):
+    async with sched.worker(slots=1, heartbeat_interval=0.1) as worker:
         await hanging.job.submit()
         await hanging.started.get()
         proxy.fault = lambda request: "lose request" if "heartbeat" in request.body else None
         with monkeypatch.context() as patch:
-            patch.setattr(settings, "SESSION_TTL_SECONDS", 0.1)
+            patch.setitem(vars(worker._settings), "session_ttl", 0.1)
 
             assert await hanging.stopped.get() is StopReason.LEASE_LOST
 

@@ -30,6 +30,9 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>See <see cref="WorkerHello.IsWithoutStream"/>.</summary>
     public bool IsWithoutStream { get; set; }
 
+    /// <summary>See <see cref="WorkerHello.DeclaredSlots"/>.</summary>
+    public int? DeclaredSlots { get; set; }
+
     /// <summary>When the worker was last seen, as a <see cref="TimeProvider"/> timestamp.</summary>
     public long LastSeenAt { get; set; } = lastSeenAt;
 

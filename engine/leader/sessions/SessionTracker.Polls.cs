@@ -69,6 +69,29 @@ internal sealed partial class SessionTracker
         return mustStop;
     }
 
+    /// <summary>
+    /// Handles a polling worker's keep-alive, which also tells a new leader about a worker that is too busy to poll.
+    /// Returns false if the session is not open.
+    /// </summary>
+    public async Task<bool> RenewSessionAsync(SessionId id, string address, int? slots)
+    {
+        if (_sessions.GetValueOrDefault(NumberOf(id)) is not { IsExpiring: false } session)
+        {
+            return false;
+        }
+
+        if (!session.HasSpoken)
+        {
+            // An earlier leader granted all these leases, and a polling worker starts every job that it receives.
+            Mark(session, [.. LeasesOf(session).Leases.Select(static lease => lease.Token.Value)]);
+            (session.Address, session.IsWithoutStream, session.IsAbandoned) = (address, true, false);
+        }
+
+        session.DeclaredSlots = slots ?? session.DeclaredSlots;
+        await KeepAliveAsync(session);
+        return true;
+    }
+
     // Returns the session's numeric ID; 0 if there is no such session.
     private uint NumberOf(SessionId id) =>
         _host.Read(engine => engine.Sessions.TryFind(id, out var number) ? number : 0);

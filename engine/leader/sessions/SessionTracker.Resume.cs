@@ -17,7 +17,7 @@ internal sealed partial class SessionTracker
         var leases = all.FindAll(lease => !session.GivenBack.Contains(lease.Token.Value));
         var held = leases.Select(static lease => lease.Token.Value).ToHashSet();
         session.LastSeenAt = _time.GetTimestamp();
-        session.Address = hello.Address ?? caller;
+        (session.Address, session.DeclaredSlots) = (hello.Address ?? caller, hello.DeclaredSlots);
         (session.Types, session.IsWithoutStream) = (hello.Types, hello.IsWithoutStream);
         session.Started.UnionWith(hello.StartedTokens.Where(held.Contains));
         session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), index)

@@ -1,3 +1,5 @@
+using Sched.Engine;
+
 namespace Sched.Leader;
 
 /// <summary>Read-only views of workers, for operators.</summary>
@@ -43,7 +45,9 @@ internal sealed partial class SessionTracker
         // worker also counts as unresponsive, unless it is a polling worker.
         var isSilent = silence.TotalMilliseconds > session.TtlMs / 2
             || (session.Connection is null && !session.IsWithoutStream);
-        var slots = session is { IsWithoutStream: true, IsDrained: false } ? Math.Max(1, session.Slots) : session.Slots;
+        var slots = session is { IsWithoutStream: true, IsDrained: false }
+            ? Math.Min(session.DeclaredSlots ?? Math.Max(1, session.Slots), Limits.LeasesPerSession)
+            : session.Slots;
         return new WorkerView(session.Number, session.Address, session.Types, slots)
         {
             UnresponsiveSinceMs = isSilent ? heardMs : null,

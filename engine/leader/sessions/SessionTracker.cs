@@ -206,6 +206,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         NoteAbandoned(session);
         (session.Address, session.Types) = (hello.Address ?? caller, hello.Types);
         (session.IsWithoutStream, session.IsForOneTake) = (hello.IsWithoutStream, hello.IsForOneTake);
+        session.DeclaredSlots = hello.DeclaredSlots;
         session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), applied.Index)
         {
             LostTokens = hello.HeldTokens,

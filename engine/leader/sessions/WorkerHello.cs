@@ -30,10 +30,15 @@ public sealed record WorkerHello(
     public SessionId? NewId { get; init; }
 
     /// <summary>
-    /// True if the worker polls for jobs instead of keeping a stream open. Such a worker sends no keep-alives while a
-    /// handler runs and never closes its session.
+    /// True if the worker polls for jobs instead of keeping a stream open. Such a worker need not send keep-alives
+    /// while a handler runs, and never closes its session.
     /// </summary>
     public bool IsWithoutStream { get; init; }
+
+    /// <summary>
+    /// The slots that a polling worker reports, or null. They are only shown: each poll's credit limits the grants.
+    /// </summary>
+    public int? DeclaredSlots { get; init; }
 
     /// <summary>
     /// True if the session serves a single poll and closes when the jobs from that poll have finished.

@@ -6,7 +6,7 @@ import { traceRun } from "../tracing.js";
 import { invalid, milliseconds, text } from "../validation.js";
 import type { WireAck, WireLease } from "../wire.js";
 import type { Handler, JobContext } from "./context.js";
-import type { HeartbeatThread } from "./heartbeat-thread.js";
+import type { KeepAliveThread } from "./keep-alive-thread.js";
 import { Lease } from "./lease.js";
 import { JobOutput } from "./output.js";
 import type { WorkerServices } from "./settings.js";
@@ -19,7 +19,7 @@ const NOTE_CHARACTERS = 256;
 const TIMEOUT_SKEW_MS = 1_000;
 
 export interface AttemptServices extends WorkerServices {
-  thread: HeartbeatThread;
+  thread: KeepAliveThread;
   /** Reports a handler that ignored its signal. `settled` resolves if it ever returns. */
   onLostSlot(job: WireLease, settled: Promise<unknown>): void;
 }

@@ -1,6 +1,6 @@
 import { hasReason, messageOf, type StopReason } from "../errors.js";
 import type { WireAck, WireLease } from "../wire.js";
-import type { HeartbeatThread } from "./heartbeat-thread.js";
+import type { KeepAliveThread } from "./keep-alive-thread.js";
 import type { WorkerServices } from "./settings.js";
 
 // The job was reassigned or has finished.
@@ -9,10 +9,10 @@ const LOST = ["LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED
 // The minimum time between two progress reports.
 const PROGRESS_INTERVAL_MS = 250;
 
-/** Keeps one lease alive with heartbeats, reports its progress, and acks it. */
+/** Checks one lease with heartbeats, reports its progress, and acks it. */
 export class Lease {
   readonly #services: WorkerServices;
-  readonly #thread: HeartbeatThread;
+  readonly #thread: KeepAliveThread;
   readonly #job: WireLease;
   readonly #onStop: (reason: StopReason) => void;
   readonly #released = new AbortController();
@@ -22,13 +22,13 @@ export class Lease {
   #isRenewing = false;
 
   /** `onStop` is called when a heartbeat shows that the handler must stop. */
-  constructor(services: WorkerServices, thread: HeartbeatThread, job: WireLease, onStop: (reason: StopReason) => void) {
+  constructor(services: WorkerServices, thread: KeepAliveThread, job: WireLease, onStop: (reason: StopReason) => void) {
     this.#services = services;
     this.#thread = thread;
     this.#job = job;
     this.#onStop = onStop;
     this.#heartbeats = setInterval(() => this.#renew(), services.settings.heartbeatIntervalMs);
-    thread.hold(job);
+    thread.watchJob(job);
   }
 
   reportProgress(percent: number, note: string): void {
@@ -48,7 +48,7 @@ export class Lease {
       clearInterval(this.#heartbeats);
       clearTimeout(this.#progressTimer);
       this.#released.abort(null);
-      this.#thread.release(this.#job);
+      this.#thread.releaseJob(this.#job);
     }
   }
 
@@ -70,7 +70,6 @@ export class Lease {
     this.#isRenewing = true;
     const { signal } = this.#released;
     try {
-      this.#thread.hold(this.#job);
       const { cancelling } = await this.#services.transport.request<{ cancelling?: boolean }>(
         "POST",
         `/v1/leases/${this.#job.lease}`,

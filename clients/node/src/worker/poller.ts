@@ -36,6 +36,21 @@ export class Poller {
 
   /** Takes jobs until `stopping` is aborted, and then waits for the running jobs. Never throws. */
   async run(stopping: AbortSignal, onDrain: () => void): Promise<void> {
+    const { thread, settings } = this.#services;
+    thread.keepSession(this.#session, settings.concurrency);
+    stopping.addEventListener("abort", () => thread.keepSession(this.#session, 0));
+    await this.#takeJobs(stopping, onDrain);
+    while (this.#running.size > 0) await this.#slotFreed();
+    thread.releaseSession(this.#session);
+  }
+
+  /** Asks all handlers to stop, including those of a poll that is still in progress. */
+  abortAll(reason: StopReason): void {
+    this.#abortReason = reason;
+    for (const attempt of this.#running.values()) attempt.abort(reason);
+  }
+
+  async #takeJobs(stopping: AbortSignal, onDrain: () => void): Promise<void> {
     let hasUnstartedJobs = false;
     while (!stopping.aborted || hasUnstartedJobs) {
       if (this.#running.size >= this.#services.settings.concurrency) {
@@ -54,14 +69,6 @@ export class Poller {
         await sleep(ERROR_PAUSE_MS, undefined, { signal: stopping }).catch(() => {});
       }
     }
-
-    while (this.#running.size > 0) await this.#slotFreed();
-  }
-
-  /** Asks all handlers to stop, including those of a poll that is still in progress. */
-  abortAll(reason: StopReason): void {
-    this.#abortReason = reason;
-    for (const attempt of this.#running.values()) attempt.abort(reason);
   }
 
   #poll(): Promise<PollResponse> {
@@ -70,6 +77,7 @@ export class Poller {
       session: this.#session,
       worker: `${hostname()}-${process.pid}`,
       version: process.env.SCHED_WORKER_VERSION,
+      slots: settings.concurrency,
       max: Math.min(JOBS_PER_POLL, settings.concurrency - this.#running.size),
       wait: `${WAIT_MS}ms`,
       session_ttl: `${settings.sessionTtlMs}ms`,

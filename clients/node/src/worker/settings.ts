@@ -25,9 +25,9 @@ export type WorkerOptions = Optional<{
   stopGrace: Duration;
   /** The number of lost slots at which the worker stops with a `LostSlotsError`. Default: 10. */
   maxLostSlots: number;
-  /** How long the cluster waits for a silent worker before it reassigns its jobs, 10 s to 12 hours. Default: 50 s. */
+  /** How long the cluster waits for a silent worker before it reassigns its jobs, 10 s to 12 hours. Default: 15 s. */
   sessionTtl: Duration;
-  /** How often a running job checks for cancellation, 10 ms to a quarter of `sessionTtl`. Default: a tenth. */
+  /** How often a running job checks for cancellation, 10 ms to `sessionTtl`. Default: 5 s. */
   heartbeatInterval: Duration;
 }>;
 
@@ -73,8 +73,8 @@ export function workerSettings(options: WorkerOptions, handledQueues: string[], 
   const given = workerOptions(options, "options");
   const queues = [...new Set(given.queues ?? handledQueues)];
   if (queues.length === 0) throw new Error("The worker has no queue to poll. Define a job with a handler first.");
-  const sessionTtlMs = given.sessionTtl ?? 50_000;
-  const heartbeatInterval = between("10ms", `${sessionTtlMs / 4}ms`);
+  const sessionTtlMs = given.sessionTtl ?? 15_000;
+  const heartbeatInterval = between("10ms", `${sessionTtlMs}ms`);
   return {
     concurrency: given.concurrency ?? 4,
     queues,
@@ -82,7 +82,7 @@ export function workerSettings(options: WorkerOptions, handledQueues: string[], 
     stopGraceMs: given.stopGrace ?? 5_000,
     maxLostSlots: given.maxLostSlots ?? 10,
     sessionTtlMs,
-    heartbeatIntervalMs: heartbeatInterval(given.heartbeatInterval ?? sessionTtlMs / 10, "options.heartbeatInterval"),
+    heartbeatIntervalMs: heartbeatInterval(given.heartbeatInterval ?? 5_000, "options.heartbeatInterval"),
     ownsProcess,
   };
 }

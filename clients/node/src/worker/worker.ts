@@ -2,7 +2,7 @@ import { setMaxListeners } from "node:events";
 import { LostSlotsError } from "../errors.js";
 import type { ScheduleSet } from "../schedule-set.js";
 import type { WireLease } from "../wire.js";
-import { HeartbeatThread } from "./heartbeat-thread.js";
+import { KeepAliveThread } from "./keep-alive-thread.js";
 import { Poller } from "./poller.js";
 import type { WorkerServices } from "./settings.js";
 
@@ -21,7 +21,7 @@ export class Worker {
   #failure: Error | undefined;
 
   constructor(services: WorkerServices, schedules: ScheduleSet | undefined) {
-    const thread = new HeartbeatThread(services);
+    const thread = new KeepAliveThread(services);
     const shared = { ...services, thread, onLostSlot: this.#loseSlot.bind(this) };
     this.#services = services;
     this.#pollers = services.settings.queues.map((queue) => new Poller(shared, queue));
@@ -43,7 +43,7 @@ export class Worker {
     return this.done;
   }
 
-  async #run(thread: HeartbeatThread, schedules: ScheduleSet | undefined): Promise<void> {
+  async #run(thread: KeepAliveThread, schedules: ScheduleSet | undefined): Promise<void> {
     // A drained worker finishes its jobs without a timeout.
     const onDrain = () => this.#stopping.abort();
     const { signal } = this.#stopping;

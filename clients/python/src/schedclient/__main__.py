@@ -21,6 +21,7 @@ def main() -> None:
         ("--shutdown-timeout", "how long a shutdown waits before it cancels handlers (default: 20)"),
         ("--stop-grace", "how long a cancelled handler has to return (default: 5)"),
         ("--heartbeat-interval", "how often a running job checks for cancellation (default: 5)"),
+        ("--session-ttl", "how long the cluster waits for a silent worker (default: 15)"),
     ):
         work.add_argument(flag, type=float, metavar="SECONDS", help=description)
     work.add_argument("--max-lost-slots", type=int, metavar="N", help="exit at this many hung handlers (default: 10)")

@@ -11,9 +11,8 @@ from .._codec import UNSTORED_RESULT
 from .._errors import INVALID_ARGUMENT, SchedError
 from .._models import Json
 from .._transport import Transport, back_off
-from . import settings
 from .context import JobContext, StopReason
-from .settings import log
+from .settings import WorkerSettings, log
 
 # The job was reassigned or has finished.
 LOST_REASONS = ("LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED")
@@ -26,16 +25,22 @@ RETRY_SECONDS = 5.0
 # The minimum interval between two reports of progress or output.
 REPORT_SECONDS = 0.25
 
+# Ten times the interval at which Python code passes the GIL to another thread.
+PROBE_SECONDS = 0.05
+
 _UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
 
 class Lease:
-    def __init__(self, transport: Transport, job: Json, queue: str, requested_at: float) -> None:
+    def __init__(
+        self, transport: Transport, settings: WorkerSettings, job: Json, queue: str, requested_at: float
+    ) -> None:
         self.job = job
         self.name: str = job["lease"]
         self.context = JobContext(job, queue, self._request_report)
         self.stop_requested = asyncio.Event()
         self._transport = transport
+        self._settings = settings
         self._loop = asyncio.get_running_loop()
         self._path = f"/v1/leases/{self.name}"
         self._confirmed_at = requested_at
@@ -52,7 +57,7 @@ class Lease:
 
     def may_start(self) -> bool:
         """Whether the lease is certainly still held. The handler's own thread calls this just before it starts."""
-        is_recent = time.monotonic() - self._confirmed_at < settings.SESSION_TTL_SECONDS / 2
+        is_recent = time.monotonic() - self._confirmed_at < self._settings.session_ttl / 2
         return is_recent and not self.context.cancelled
 
     def stop(self, reason: StopReason) -> None:
@@ -71,10 +76,10 @@ class Lease:
             return {"retry": f"RUN_TIMEOUT: it ran for longer than {self._run_timeout:g} s. {detail}".rstrip()}
         return {"retry": f"{reason}: the handler was asked to stop. {detail}".rstrip()}
 
-    async def maintain(self, heartbeat_interval: float) -> None:
+    async def maintain(self) -> None:
         """Sends heartbeats and output, and enforces the run timeout, until it is cancelled."""
         async with asyncio.TaskGroup() as tasks:
-            tasks.create_task(self._send_heartbeats(heartbeat_interval))
+            tasks.create_task(self._send_heartbeats(self._settings.heartbeat_interval))
             tasks.create_task(self._stream_output())
             if self._deadline is not None:
                 await asyncio.sleep(self._deadline - time.monotonic())
@@ -88,9 +93,11 @@ class Lease:
                 "POST", self._path, body | ({"progress": asdict(progress)} if progress else {}), timeout=RETRY_SECONDS
             )
         except SchedError as error:
-            # One failure proves nothing: this process may have been paused while the keep-alive process was not.
+            # A failure proves nothing if a handler's C code delayed this thread, because the keep-alives continue.
+            if error.reason not in LOST_REASONS and await _is_delayed():
+                return
             self._heartbeat_failures += 1
-            is_expired = time.monotonic() - self._confirmed_at > settings.SESSION_TTL_SECONDS
+            is_expired = time.monotonic() - self._confirmed_at > self._settings.session_ttl
             if error.reason in LOST_REASONS or (is_expired and self._heartbeat_failures > 1):
                 self.stop(StopReason.LEASE_LOST)
             return
@@ -103,7 +110,7 @@ class Lease:
     async def acknowledge(self, ack: Json, stopping: asyncio.Event) -> None:
         """Sends the ack until the cluster decides on it. A stopping worker gives up when its session has expired."""
         await self._send_output()
-        give_up_at = time.monotonic() + settings.SESSION_TTL_SECONDS
+        give_up_at = time.monotonic() + self._settings.session_ttl
         is_replaced = False
         while True:
             try:
@@ -164,6 +171,13 @@ class Lease:
                 self._output_stored = int(response["lengths"][0])
                 if self._output_stored == offset:
                     return
+
+
+async def _is_delayed() -> bool:
+    """Whether this thread has to wait long for the GIL."""
+    started_at = time.monotonic()
+    await asyncio.sleep(PROBE_SECONDS)
+    return time.monotonic() - started_at > 3 * PROBE_SECONDS
 
 
 def _without_content(ack: Json, error: SchedError) -> Json:

@@ -37,33 +37,42 @@ class QueuePoller:
 
     async def run(self) -> None:
         """Polls until the worker stops, and then waits for the jobs."""
-        async with asyncio.TaskGroup() as jobs:
-            polled_at = time.monotonic()
-            while await self._wait_for_capacity():
-                requested_at = time.monotonic()
-                try:
-                    response = await self._poll()
-                except SchedError as error:
-                    log.warning("Cannot poll queue %s: %s", self._queue, error)
-                    if self._leases and time.monotonic() - polled_at > settings.SESSION_TTL_SECONDS:
-                        # An expired session can still report successes, but only until its ID is used again.
-                        self._session, polled_at = str(uuid.uuid4()), time.monotonic()
-                    await asyncio.sleep(settings.POLL_SECONDS)
-                    continue
-                polled_at = time.monotonic()
-                for job in response["jobs"]:
-                    if job["lease"] not in self._leases:
-                        lease = self._leases[job["lease"]] = Lease(self._core.transport, job, self._queue, requested_at)
-                        jobs.create_task(self._supervise(lease))
-                if response.get("stop"):
-                    log.info("An operator has drained this worker.")
-                    self._host.stopping.set()
+        self._host.keep_alive.keep(self._session, self._host.settings.slots)
+        stopping = asyncio.create_task(self._report_stopping())
+        try:
+            await self._take_jobs()
+        finally:
+            stopping.cancel()
+            self._host.keep_alive.release(self._session)
 
     def interrupt(self) -> None:
         """Asks all handlers to stop."""
         self._is_interrupted = True
         for lease in self._leases.values():
             lease.stop(StopReason.WORKER_STOPPING)
+
+    async def _report_stopping(self) -> None:
+        await self._host.stopping.wait()
+        self._host.keep_alive.keep(self._session, 0)
+
+    async def _take_jobs(self) -> None:
+        async with asyncio.TaskGroup() as jobs:
+            while await self._wait_for_capacity():
+                requested_at = time.monotonic()
+                try:
+                    response = await self._poll()
+                except SchedError as error:
+                    log.warning("Cannot poll queue %s: %s", self._queue, error)
+                    await asyncio.sleep(settings.POLL_SECONDS)
+                    continue
+                for job in response["jobs"]:
+                    if job["lease"] not in self._leases:
+                        lease = Lease(self._core.transport, self._host.settings, job, self._queue, requested_at)
+                        self._leases[lease.name] = lease
+                        jobs.create_task(self._supervise(lease))
+                if response.get("stop"):
+                    log.info("An operator has drained this worker.")
+                    self._host.stopping.set()
 
     async def _wait_for_capacity(self) -> bool:
         """Returns False if the worker is stopping. No job is leased while the event loop could not start it."""
@@ -80,16 +89,16 @@ class QueuePoller:
             "session": self._session,
             "worker": f"{platform.node()}-{os.getpid()}",
             "version": os.environ.get("SCHED_WORKER_VERSION", ""),
+            "slots": self._host.settings.slots,
             "max": min(self._host.settings.slots - len(self._leases), MAX_JOBS_PER_POLL),
             "wait": f"{settings.POLL_SECONDS}s",
-            "session_ttl": f"{settings.SESSION_TTL_SECONDS}s",
+            "session_ttl": f"{round(self._host.settings.session_ttl * 1_000)}ms",
             "held_leases": list(self._leases),
         }
         return await self._core.transport.call("POST", self._path, request, timeout=10, wait=settings.POLL_SECONDS)
 
     async def _supervise(self, lease: Lease) -> None:
-        self._host.keep_alive.add(lease.name)
-        maintenance = asyncio.create_task(lease.maintain(self._host.settings.heartbeat_interval))
+        maintenance = asyncio.create_task(lease.maintain())
         try:
             if handler := self._core.handlers.get(lease.context.type):
                 ack = await self._execute(handler, lease)
@@ -99,7 +108,6 @@ class QueuePoller:
             await lease.acknowledge(ack, self._host.stopping)
         finally:
             maintenance.cancel()
-            self._host.keep_alive.remove(lease.name)
             del self._leases[lease.name]
             self._lease_ended.set()
 

@@ -7,9 +7,6 @@ from typing import TypedDict
 
 log = logging.getLogger("schedclient")
 
-# A worker that sends no request for this long is considered lost. Its jobs restart about ten seconds later.
-SESSION_TTL_SECONDS = 50
-
 # A stopping worker lets its polls finish, so that no job is left in transit. This bounds that delay.
 POLL_SECONDS = 2
 
@@ -32,6 +29,8 @@ class WorkerOptions(TypedDict, total=False):
     """When this many slots are lost at the same time, the process exits with code 70. Default: 10."""
     heartbeat_interval: float
     """How often each running job checks whether it was cancelled, up to 15. Default: 5."""
+    session_ttl: float
+    """How long the cluster waits for a silent worker before it reassigns its jobs, 10 to 43,200. Default: 15."""
 
 
 @dataclass(frozen=True)
@@ -42,6 +41,7 @@ class WorkerSettings:
     stop_grace: float = 5
     max_lost_slots: int = 10
     heartbeat_interval: float = 5
+    session_ttl: float = 15
 
     def __post_init__(self) -> None:
         if isinstance(self.queues, str):
@@ -51,3 +51,5 @@ class WorkerSettings:
                 raise ValueError(f"'{name}' is {value}, but must be at least {least}.")
         if not 0 < self.heartbeat_interval <= 15:
             raise ValueError(f"'heartbeat_interval' is {self.heartbeat_interval}, but must be over 0 and at most 15.")
+        if not 10 <= self.session_ttl <= 43_200:
+            raise ValueError(f"'session_ttl' is {self.session_ttl}, but must be between 10 and 43,200.")

@@ -49,7 +49,7 @@ class Worker:
         if self._host is not None:
             raise RuntimeError("A worker can be started only once. Create another with sched.worker().")
         schedules = ScheduleSet(self._core) if self._core.name else None
-        self._host = host = HandlerHost(self._settings, KeepAlive(self._core.transport))
+        self._host = host = HandlerHost(self._settings, KeepAlive(self._core.transport, self._settings.session_ttl))
         pollers = [QueuePoller(self._core, host, queue) for queue in self._queues]
         self._stopped = io_thread().start(self._serve(host, pollers, schedules))
         return self
@@ -82,6 +82,7 @@ class Worker:
             host.keep_alive.start()
             async with asyncio.TaskGroup() as tasks:
                 helpers = [
+                    tasks.create_task(host.keep_alive.stand_by()),
                     tasks.create_task(host.watch_loop()),
                     tasks.create_task(_interrupt_after(self._shutdown, self._settings.shutdown_timeout, pollers)),
                     tasks.create_task(_interrupt_after(host.exhausted, self._settings.stop_grace, pollers)),

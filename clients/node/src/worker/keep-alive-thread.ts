@@ -1,0 +1,127 @@
+import { Worker as Thread } from "node:worker_threads";
+import { SILENCE_MS } from "../endpoints.js";
+import { messageOf } from "../errors.js";
+import { HEADERS } from "../transport.js";
+import type { WireLease } from "../wire.js";
+import type { WorkerServices } from "./settings.js";
+
+// The thread's code is a string, because a bundler would not include a separate file. It writes to the file descriptor
+// of standard error, because the logger and the console need the main thread.
+const SOURCE = `
+import { readFileSync, writeSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { json } from "node:stream/consumers";
+import { parentPort, workerData } from "node:worker_threads";
+
+const { ticks, sessionTtlMs, ownsProcess, headers, tokenFile, ca } = workerData;
+let { urls, token } = workerData;
+const [sessions, jobs] = [new Map(), new Map()];
+parentPort.on("message", ([kind, name, value]) => {
+  const map = kind === "session" ? sessions : jobs;
+  if (value) map.set(name, value);
+  else map.delete(name);
+});
+
+function send(url, body) {
+  const authorization = token?.trim() ? { authorization: "Bearer " + token.trim() } : {};
+  const signal = AbortSignal.timeout(${SILENCE_MS});
+  const options = { method: "POST", headers: { ...headers, ...authorization }, ca, signal };
+  return new Promise((resolve, reject) => {
+    const request = (url.startsWith("https:") ? https : http).request(url, options, resolve);
+    request.on("error", reject).end(JSON.stringify(body));
+  });
+}
+
+// Returns the cluster's response, or undefined if no node handled the request. A node that fails is tried last.
+async function post(path, body) {
+  for (const url of urls) {
+    const response = await send(url + path, body).catch(() => undefined);
+    const content = response && (await json(response).catch(() => undefined));
+    if (content && [200, 410].includes(response.statusCode)) return { ...content, isGone: response.statusCode === 410 };
+    urls = [...urls.filter((other) => other !== url), url];
+  }
+}
+
+async function checkLease(lease, job) {
+  const response = await post("/v1/leases/" + lease, { heartbeat: true });
+  if (response?.isGone || response?.cancelling) job.stoppedAt ??= performance.now();
+}
+
+let lastTick = -1;
+let blockedChecks = 0;
+function watchEventLoop() {
+  const tick = Atomics.load(ticks, 0);
+  blockedChecks = tick === lastTick ? blockedChecks + 1 : 0;
+  lastTick = tick;
+  if (blockedChecks === 0) return;
+  for (const [lease, job] of jobs) checkLease(lease, job);
+  const ids = [...jobs.values()].map((job) => job.id).join(", ");
+  if (blockedChecks === 1 && ids) {
+    writeSync(2, "The event loop is blocked. A thread keeps the leases of these jobs: " + ids + "\\n");
+  }
+
+  const hung = [...jobs.values()].find((job) => performance.now() - job.stoppedAt > sessionTtlMs);
+  if (hung && blockedChecks >= 4 && ownsProcess) {
+    writeSync(2, "Killing the worker: job '" + hung.id + "' must stop, but the event loop is still blocked.\\n");
+    process.kill(process.pid, "SIGKILL");
+  }
+}
+
+setInterval(() => {
+  try {
+    if (tokenFile) token = readFileSync(tokenFile, "utf8");
+  } catch {
+    // The previous API token may still be valid.
+  }
+
+  for (const [session, body] of sessions) post("/v1/sessions/" + session + ":renew", body);
+  watchEventLoop();
+}, sessionTtlMs / 4);
+`;
+
+/**
+ * Sends keep-alives from a separate thread, because a handler that blocks the event loop also blocks all timers. If the
+ * loop stays blocked for a session TTL after a job was asked to stop, all slots are lost, and the thread kills a
+ * process that the worker owns.
+ */
+export class KeepAliveThread {
+  readonly #thread: Thread;
+  readonly #ticker: NodeJS.Timeout;
+
+  constructor({ settings: { sessionTtlMs, ownsProcess }, transport, logger }: WorkerServices) {
+    const ticks = new Int32Array(new SharedArrayBuffer(4));
+    this.#ticker = setInterval(() => Atomics.add(ticks, 0, 1), sessionTtlMs / 10);
+
+    // Without execArgv, the thread would also load the application's preloaded modules.
+    const url = new URL(`data:text/javascript,${encodeURIComponent(SOURCE)}`);
+    const connection = { urls: transport.endpoints.urls, ca: transport.ca, headers: HEADERS, ...transport.credentials };
+    this.#thread = new Thread(url, { workerData: { ticks, sessionTtlMs, ownsProcess, ...connection }, execArgv: [] });
+    this.#thread.on("error", (error) => {
+      logger.error(`Jobs that block the event loop may run twice: ${messageOf(error)}`);
+    });
+  }
+
+  /** Starts the keep-alives of a session, or changes the slots that they report. */
+  keepSession(session: string, slots: number): void {
+    this.#thread.postMessage(["session", session, { slots }]);
+  }
+
+  releaseSession(session: string): void {
+    this.#thread.postMessage(["session", session]);
+  }
+
+  /** While the event loop is blocked, the thread checks whether this job must stop. */
+  watchJob({ lease, id }: WireLease): void {
+    this.#thread.postMessage(["job", lease, { id }]);
+  }
+
+  releaseJob({ lease }: WireLease): void {
+    this.#thread.postMessage(["job", lease]);
+  }
+
+  async stop(): Promise<void> {
+    clearInterval(this.#ticker);
+    await this.#thread.terminate();
+  }
+}
