@@ -74,8 +74,8 @@ internal sealed partial class World
         Counts.Jobs = _history!.JobIds().Length;
         if (GuaranteeChecker.Check(_history) is { Length: > 0 } violations)
         {
-            throw new PropertyViolationException(
-                string.Join('+', violations.Select(static each => each.Rule)), string.Join<Violation>('\n', violations));
+            var rules = string.Join('+', violations.Select(static each => each.Rule));
+            throw new PropertyViolationException(rules, $"\n{string.Join<Violation>('\n', violations)}");
         }
 
         Rule.Hold("liveness", unrest is null, $"The cluster did not come to rest: {unrest}");

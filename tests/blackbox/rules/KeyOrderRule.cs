@@ -74,10 +74,9 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     private static DateTimeOffset ReportedDueOf(JobHistory job) =>
         new[] { job.Final!.SubmittedAt, job.Final.Spec.Due }.Max()!.ToDateTimeOffset();
 
-    private DateTimeOffset ReadyBy(JobHistory job) =>
-        job.Spec.WhenCase == JobSpec.WhenOneofCase.None ? job.Accepted
-        : job.Accepted == DateTimeOffset.MaxValue || seen.HadWrongClocks ? DateTimeOffset.MaxValue
-        : new[] { job.Accepted, ReportedDueOf(job) + seen.History.ClockTolerance }.Max();
+    // Nothing bounds how late a delayed job becomes ready.
+    private static DateTimeOffset ReadyBy(JobHistory job) =>
+        job.Spec.WhenCase == JobSpec.WhenOneofCase.None ? job.Accepted : DateTimeOffset.MaxValue;
 
     private DateTimeOffset ReadyAfter(JobHistory job) =>
         job.Submissions is not [var first, ..] ? DateTimeOffset.MinValue

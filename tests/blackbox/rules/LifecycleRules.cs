@@ -27,7 +27,8 @@ internal static class LifecycleRules
     private static bool MustWait(JobHistory job, Observations seen) => job.Final switch
     {
         { WaitReason: "" } => false,
-        { State: JobState.Scheduled } final => final.DueAt.ToDateTimeOffset() > job.FinalRead!.Start,
+        { State: JobState.Scheduled } final => final.DueAt.ToDateTimeOffset() is var due
+            && due > job.FinalRead!.Start && due < job.FinalRead.Start.AddYears(1),
         { State: JobState.Ready } final => seen.Find(final.Behind) is { } head
             && (head.IsFailed ? final.Spec.Queue == Queues.Block : head.Final?.State == JobState.Scheduled),
         _ => false,
