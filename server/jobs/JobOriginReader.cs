@@ -46,8 +46,8 @@ internal sealed class JobOriginReader(Replica node)
         }
 
         var key = node.Host.Read(static engine => engine.HashKey);
-        return Encoding.UTF8.GetString(
-            JobIds.TextOfFollowUp(key, new Engine.FollowUp(end.Seq, end.NumberInCluster, known)));
+        var number = end.OnDeadNumber > 0 ? end.OnDeadNumber : end.NumberInCluster;
+        return Encoding.UTF8.GetString(JobIds.TextOfFollowUp(key, new Engine.FollowUp(end.Seq, number, known)));
     }
 
     // Returns the job's typical duration, based on its schedule's earlier runs if there are any and otherwise on its

@@ -68,22 +68,22 @@ internal sealed partial class WorkerEndpoint
             ApiErrors.ThrowIf(ErrorOf(session, Caller.Of(context).Principal));
             if (request is { AckCase: AckLeaseRequest.AckOneofCase.Heartbeat, Heartbeat: true })
             {
-                return await node.Runtime.RenewAsync(session, lease.Token, progress) is { } mustStop
-                    ? new AckLeaseResponse { Cancelling = mustStop }
-                    : throw ApiErrors.Of(ResultCode.LeaseLost, request.Lease)!.ToException();
+                var mustStop = await node.Runtime.RenewAsync(session, lease.Token, progress);
+                await ThrowUnlessDoneAsync(mustStop is null ? ResultCode.LeaseLost : ResultCode.Done, request.Lease);
+                return new AckLeaseResponse { Cancelling = mustStop == true };
             }
 
             if (request.Release)
             {
                 var code = await node.Runtime.ReleaseAsync(session, new RunRef(lease.Run, lease.Token));
-                ApiErrors.ThrowIf(ApiErrors.Of(code, request.Lease));
+                await ThrowUnlessDoneAsync(code, request.Lease);
                 return new AckLeaseResponse();
             }
 
             var ack = new AckBlock { Items = { AckOf(request, lease) } };
             ApiErrors.ThrowIf(WorkerMapper.ErrorOf(ack));
             var items = WorkerMapper.ItemsOf(ack, static _ => null);
-            ApiErrors.ThrowIf(ApiErrors.Of(await node.Runtime.AckAsync(session, items[0]), request.Lease));
+            await ThrowUnlessDoneAsync(await node.Runtime.AckAsync(session, items[0]), request.Lease);
             node.Returned.Note(items);
             return new AckLeaseResponse();
         });
@@ -98,9 +98,9 @@ internal sealed partial class WorkerEndpoint
         return node.Scheduler.RunAsync(async () =>
         {
             ApiErrors.ThrowIf(ErrorOf(session, Caller.Of(context).Principal));
-            return await node.Runtime.RenewSessionAsync(session, client, request.HasSlots ? request.Slots : null)
-                ? new RenewSessionResponse()
-                : throw ApiErrors.Of(ResultCode.SessionExpired, request.Session)!.ToException();
+            var isOpen = await node.Runtime.RenewSessionAsync(session, client, request.HasSlots ? request.Slots : null);
+            await ThrowUnlessDoneAsync(isOpen ? ResultCode.Done : ResultCode.SessionExpired, request.Session);
+            return new RenewSessionResponse();
         });
     }
 
@@ -123,6 +123,16 @@ internal sealed partial class WorkerEndpoint
         | (request.HeldLeases.Any(static each => !LeaseName.TryParse(each, out _))
             ? ApiErrors.InvalidField("held_leases", "pass the 'lease' of each job that the worker is still running.")
             : null);
+
+    // A deposed leader knows nothing of newer sessions and leases, so it must not tell a worker that they are lost.
+    private async Task ThrowUnlessDoneAsync(ResultCode code, string name)
+    {
+        if (ApiErrors.Of(code, name) is { } error)
+        {
+            await node.Runtime.BarrierAsync(CancellationToken.None);
+            throw error.ToException();
+        }
+    }
 
     private static ApiError? ErrorOfSlots(int slots) =>
         slots < 0 ? ApiErrors.InvalidField("slots", "it must not be negative.") : null;

@@ -48,5 +48,6 @@ internal sealed class Credit
     /// True if the run must not be prefetched, so that it can be granted only to a session with a free handler slot.
     /// </summary>
     public static bool NeedsSlot(ModelRun run) =>
-        run.IsAtMostOnce || run.Queue.Limits.All.Rate.IsSet || run.Queue.Limits.PerKey.Rate.IsSet;
+        run.IsAtMostOnce || run.Policy.MaxAttempts == 1
+        || run.Queue.Limits.All.Rate.IsSet || run.Queue.Limits.PerKey.Rate.IsSet;
 }

@@ -37,6 +37,9 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     /// <summary>When retention ends for the last of the batch's Dead and Unknown jobs, on the steady clock.</summary>
     public long DeadExpireMs { get; set; }
 
+    /// <summary>The number of Dead and Unknown jobs that block their keys, and therefore do not expire.</summary>
+    public long Blocking { get; set; }
+
     /// <summary>The job whose settings the batch's follow-ups inherit; 0 if the batch is empty.</summary>
     public long FirstJob { get; set; }
 
@@ -110,7 +113,7 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     /// <summary>
     /// When the batch is removed, on the steady clock; 0 for never. A batch is kept at least as long as its jobs.
     /// </summary>
-    public long ExpiresMs => !IsIdle ? 0 : Math.Max(
+    public long ExpiresMs => !IsIdle || Blocking > 0 ? 0 : Math.Max(
         EndedMs + ((HasFailed ? Limits.FailureKeptHours : Limits.SuccessKeptHours) * RetentionPolicy.HourMs),
         Math.Max(OutcomesExpireMs, Dead > 0 ? DeadExpireMs : 0));
 

@@ -39,6 +39,7 @@ internal sealed partial class BatchTable : ISnapshotPart
         EndedMs = fields.Pass(batch.EndedMs),
         OutcomesExpireMs = fields.Pass(batch.OutcomesExpireMs),
         DeadExpireMs = fields.Pass(batch.DeadExpireMs),
+        Blocking = fields.Pass(batch.Blocking),
         FirstJob = fields.Pass(batch.FirstJob),
         FirstQueue = fields.Pass(batch.FirstQueue),
         LastJob = fields.Pass(batch.LastJob),

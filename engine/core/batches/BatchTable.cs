@@ -92,7 +92,8 @@ internal sealed partial class BatchTable : IDisposable
     /// <param name="seq">The job.</param>
     /// <param name="state">Its outcome.</param>
     /// <param name="expiresMs">When the outcome expires, on the steady clock.</param>
-    public void NoteEnd(long seq, RunState state, long expiresMs)
+    /// <param name="isBlocking">Whether the job blocks its key, and is retained for as long as it does.</param>
+    public void NoteEnd(long seq, RunState state, long expiresMs, bool isBlocking = false)
     {
         if (BatchOf(seq) is not { } batch)
         {
@@ -112,6 +113,7 @@ internal sealed partial class BatchTable : IDisposable
         if (state is RunState.Dead or RunState.Unknown)
         {
             Members.MarkDead(seq);
+            batch.Blocking += isBlocking ? 1 : 0;
             batch.DeadExpireMs = Math.Max(batch.DeadExpireMs, expiresMs);
         }
         else
@@ -129,7 +131,8 @@ internal sealed partial class BatchTable : IDisposable
     /// <param name="seq">The job.</param>
     /// <param name="state">The previous outcome, which is removed from the batch's counts.</param>
     /// <param name="isDismissed">Whether the new outcome is <see cref="RunState.Cancelled"/>.</param>
-    public void ForgetEnd(long seq, RunState state, bool isDismissed)
+    /// <param name="wasBlocking">Whether the job blocked its key.</param>
+    public void ForgetEnd(long seq, RunState state, bool isDismissed, bool wasBlocking)
     {
         if (BatchOf(seq) is not { } batch)
         {
@@ -137,6 +140,7 @@ internal sealed partial class BatchTable : IDisposable
         }
 
         batch.Count(state, -1);
+        batch.Blocking -= wasBlocking ? 1 : 0;
         Members.UnmarkDead(seq);
         if (seq != batch.Number)
         {

@@ -75,7 +75,7 @@ internal sealed partial class RunHistory
         {
             AddFollowUp(end.Queue, new FollowUp(end.Seq, end.NumberInCluster, FollowUpKind.OnSuccess));
         }
-        else if (end.HasOnDead && end.State is (RunState.Dead or RunState.Unknown))
+        else if (end is { HasOnDead: true, OnDeadNumber: 0, State: RunState.Dead or RunState.Unknown })
         {
             AddFollowUp(end.Queue, new FollowUp(end.Seq, end.NumberInCluster, FollowUpKind.OnDead));
         }

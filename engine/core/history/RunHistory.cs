@@ -57,7 +57,7 @@ internal sealed partial class RunHistory(
                 : Math.Max(hours, Math.Min(successHours, queue.History.HoursOf(RunState.Dead))),
         };
         Write(queue, isExempt ? end with { KeptHours = RetentionRules.ExemptHours } : end);
-        batches.NoteEnd(end.Seq, end.State, entry.SteadyMs + (end.KeptHours * RetentionPolicy.HourMs));
+        batches.NoteEnd(end.Seq, end.State, entry.SteadyMs + (end.KeptHours * RetentionPolicy.HourMs), isExempt);
         ListEnd(in end, previous);
         return LastOutcome;
     }
@@ -94,19 +94,21 @@ internal sealed partial class RunHistory(
     /// </summary>
     /// <param name="end">The outcome.</param>
     /// <param name="isDismissed">Whether the new outcome is <see cref="RunState.Cancelled"/>.</param>
-    public void ForgetEnd(in OutcomeRecord end, bool isDismissed = false)
+    /// <returns>Whether the follow-up was still pending.</returns>
+    public bool ForgetEnd(in OutcomeRecord end, bool isDismissed = false)
     {
         Invariant.Holds(end.State is RunState.Dead or RunState.Unknown);
         queues[end.Queue].Count(end.State, -1);
-        batches.ForgetEnd(end.Seq, end.State, isDismissed);
-        if (TakeFollowUp(new FollowUp(end.Seq, end.NumberInCluster, FollowUpKind.OnDead))
-            && batches.BatchOf(end.Seq) is { } batch)
+        batches.ForgetEnd(end.Seq, end.State, isDismissed, wasBlocking: end.KeptHours == RetentionRules.ExemptHours);
+        var wasPending = TakeFollowUp(new FollowUp(end.Seq, end.NumberInCluster, FollowUpKind.OnDead));
+        if (wasPending && batches.BatchOf(end.Seq) is { } batch)
         {
             batches.Withdraw(batch, isRejected: false);
         }
 
         ForgetPayload(end.Seq);
         _replacedEnds.Set(end.NumberInCluster);
+        return wasPending;
     }
 
     /// <summary>

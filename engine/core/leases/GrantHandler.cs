@@ -109,12 +109,12 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
 
     /// <summary>
     /// Whether the worker may receive this run now. Most runs can be prefetched, but two kinds need a free slot:
-    /// at-most-once runs, which could not be retried if the worker were lost before starting them, and runs in a
+    /// runs with one attempt, which could not be retried if the worker were lost before starting them, and runs in a
     /// rate-limited queue, which must start when they are granted.
     /// </summary>
     private static bool HasSlotFor(SessionState session, QueueState queue, RunPolicy policy, in RemainingCredit credit)
     {
-        if (credit.SlotsLeft > 0 || !(policy.IsAtMostOnce || queue.Limits.HasRate))
+        if (credit.SlotsLeft > 0 || !(policy.AttemptsMax == 1 || queue.Limits.HasRate))
         {
             return true;
         }

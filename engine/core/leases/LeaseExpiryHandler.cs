@@ -110,7 +110,7 @@ internal sealed class LeaseExpiryHandler(
         {
             moves.Finish(slot, RunState.Cancelled, default, AttemptOutcome.Released);
         }
-        else if (hasStarted && (policy.IsAtMostOnce || policy.AttemptsMax == 1))
+        else if (hasStarted && policy.AttemptsMax == 1)
         {
             moves.Finish(slot, RunState.Unknown, default, AttemptOutcome.Released);
         }

@@ -19,6 +19,7 @@ internal sealed partial class LeaseTable
     // Recently closed sessions, oldest first. An ID can appear more than once, because a worker may reuse its ID after
     // its session closes.
     private readonly Queue<(SessionId Id, uint Number, long ClosedMs)> _endedSessions = [];
+    private readonly SortedDictionary<uint, SessionId> _endedIds = [];
 
     public uint LastSession { get; set; }
 
@@ -53,6 +54,10 @@ internal sealed partial class LeaseTable
 
     /// <summary>Finds the number of a session that is open or was closed within the last day.</summary>
     public bool TryFindSession(SessionId id, out uint number) => _sessionNumbers.TryGetValue(id, out number);
+
+    /// <summary>Whether a session has reused the ID of a closed one, as a polling worker does after a pause.</summary>
+    public bool Continues(uint session, uint closed) =>
+        _endedIds.TryGetValue(closed, out var id) && TryFindSession(id, out var latest) && latest == session;
 
     public Result Open(OpenSession open)
     {
@@ -130,11 +135,13 @@ internal sealed partial class LeaseTable
         entry.Effects.Closed.Add(session.Number);
         WriteRecord(session);
         _endedSessions.Enqueue((session.Id, session.Number, entry.SteadyMs));
+        _endedIds[session.Number] = session.Id;
         while (_endedSessions.TryPeek(out var oldest)
             && (_endedSessions.Count > Limits.EndedSessionsMax
                 || entry.SteadyMs - oldest.ClosedMs >= Limits.EndedSessionsKeptMs))
         {
             _endedSessions.Dequeue();
+            _endedIds.Remove(oldest.Number);
             if (_sessionNumbers.TryGetValue(oldest.Id, out var number) && number == oldest.Number)
             {
                 _sessionNumbers.Remove(oldest.Id);

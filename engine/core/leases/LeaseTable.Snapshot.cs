@@ -41,6 +41,7 @@ internal sealed partial class LeaseTable : ISnapshotPart
     {
         _sessionNumbers[session.Id] = session.Number;
         _endedSessions.Enqueue(session);
+        _endedIds[session.Number] = session.Id;
     }
 
     // An open session may reuse a closed session's ID. The ID then maps to the open session.

@@ -122,6 +122,12 @@ public readonly record struct OutcomeRecord
     public bool HasOnDead { get; init; }
 
     /// <summary>
+    /// If a late failure replaced an Unknown outcome whose on-dead follow-up was already submitted, the
+    /// <see cref="NumberInCluster"/> of that outcome; otherwise 0.
+    /// </summary>
+    public long OnDeadNumber { get; init; }
+
+    /// <summary>
     /// Whether the handler may have run twice: an earlier lease ended without an ack when its handler may already have
     /// started, and the run was then leased again.
     /// </summary>

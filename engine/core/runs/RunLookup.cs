@@ -55,7 +55,7 @@ internal sealed partial class RunLookup(
     /// <summary>
     /// Finds the run that holds this fencing token and outputs its row slot (-1 if the run has finished). While the
     /// lease's session is open, only that session may act on the lease. Afterwards, any session may do so by supplying
-    /// the original session's number.
+    /// the number of the original session, or of the latest session with its ID.
     /// </summary>
     /// <returns>Null if the lease was found, otherwise the rejection.</returns>
     public ItemResult? FindLease(long seq, FencingToken token, uint ackingSession, uint session, out int slot)
@@ -89,7 +89,8 @@ internal sealed partial class RunLookup(
     }
 
     public bool MaySpeak(uint holder, uint ackingSession, uint session) =>
-        holder == session && (session == ackingSession || !leases.IsOpen(session));
+        (holder == session && session == ackingSession)
+        || (!leases.IsOpen(holder) && (holder == session || leases.Continues(session, holder)));
 
     /// <summary>
     /// The sequence numbers of the runs that an ack's bitmap covers; empty if the block no longer exists.

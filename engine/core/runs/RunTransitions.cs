@@ -51,6 +51,19 @@ internal sealed partial class RunTransitions(
         }
     }
 
+    /// <summary>
+    /// Lets a new follow-up go first if its key is blocked by its dead parent, or by a job of the batch that finished.
+    /// </summary>
+    public void PassBlockingRun(QueueState queue, long seq, FollowUp followUp)
+    {
+        var blocking = ready.BlockingRunOf(queue, seq);
+        var parent = followUp.IsOfBatch ? history.Batches.BatchOf(blocking)?.Number : blocking;
+        if (blocking != 0 && parent == followUp.Seq && !followUp.IsOnSuccess)
+        {
+            ready.Pass(seq, blocking);
+        }
+    }
+
     public long KeyNumberOf(in JobRecord job, uint queue) =>
         RunOptions.KeyNumberOf(job.Spec, queue, entry.HashKey);
 
@@ -198,8 +211,10 @@ internal sealed partial class RunTransitions(
             queues.NoteSuccess(queues[end.Queue]);
         }
 
-        history.ForgetEnd(in end, isDismissed: state == RunState.Cancelled);
-        WriteEnd(end with { State = state });
+        // Unknown and Dead are the same death, which gets one follow-up.
+        var wasPending = history.ForgetEnd(in end, isDismissed: state == RunState.Cancelled);
+        var isFollowed = state == RunState.Dead && end.HasOnDead && !wasPending;
+        WriteEnd(end with { State = state, OnDeadNumber = isFollowed ? end.NumberInCluster : 0 });
         ready.NoteEnd(end.Seq, state);
         scheduleRuns.NoteFinishedBatches();
     }
@@ -256,9 +271,13 @@ internal sealed partial class RunTransitions(
             Invariant.Holds(from == RunState.Scheduled);
             queues.CountScheduled(queue, ticket.Due, -1);
         }
-        else if (!ready.TryLeaveOrder(queue, in ticket))
+        else
         {
-            ready.Withdraw(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
+            if (!ready.TryLeaveOrder(queue, in ticket))
+            {
+                ready.Withdraw(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
+            }
+
             ready.GiveUpPlace(ticket.Seq, isForced: false);
         }
     }
@@ -326,6 +345,10 @@ internal sealed partial class RunTransitions(
             if (lost.MustWait && runs.TryGetSlot(lost.Newer, out var slot) && ReadyRuns.IsPaused(in runs[slot]))
             {
                 LetGo(slot);
+            }
+            else if (lost.MustWait)
+            {
+                ready.LetGo(lost.Newer);
             }
         }
     }

@@ -48,7 +48,7 @@ internal sealed class RunFactory(
             changes.Replace(claim.Replaced, job.Seq);
         }
 
-        return Begin(queue, in job, policy, in claim);
+        return Begin(queue, in job, policy, in claim, asked.Follows);
     }
 
     public ItemResult[] Accept(QueueState queue, JobBlock jobs, NameKey firstName, int policy)
@@ -107,12 +107,18 @@ internal sealed class RunFactory(
     }
 
     // Makes a stored job live and adds it to the wheel or a ready list.
-    private ItemResult Begin(QueueState queue, in JobRecord job, int policy, in KeyClaim claim = default)
+    private ItemResult Begin(
+        QueueState queue, in JobRecord job, int policy, in KeyClaim claim = default, FollowUp? follows = null)
     {
         var ticket = job.Ticket;
         moves.BeginLife(in job, queue, policy);
         uniqueKeys.Take(in job, in claim);
         runs.StartDeadlines.Arm(ticket, job.Spec.StartDeadlineMs);
+        if (follows is not null && queue.BlockedKeys > 0)
+        {
+            moves.PassBlockingRun(queue, job.Seq, follows);
+        }
+
         if (job.DueMs > entry.ClockMs)
         {
             queues.CountScheduled(queue, job.DueMs, 1);
@@ -120,8 +126,8 @@ internal sealed class RunFactory(
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
         }
 
-        if (queue.Ordering != KeyOrdering.None && !job.Spec.Key.IsEmpty && !claim.MustWait
-            && runs.Wheel.Time < entry.ClockMs && runs.Wheel.NextDue <= entry.ClockMs)
+        var isOrdered = ready.IsOrdered(in ticket);
+        if (isOrdered && runs.Wheel.Time < entry.ClockMs && runs.Wheel.NextDue <= entry.ClockMs)
         {
             // The wheel may still hold an overdue job of the same key, which this job must not overtake.
             var slot = runs.AddRow(ticket.At(entry.ClockMs), RunState.Scheduled);
@@ -131,7 +137,7 @@ internal sealed class RunFactory(
         }
 
         ready.Add(queue, ticket);
-        return new ItemResult(
-            ResultCode.Done, job.Seq, claim.MustWait ? RunState.Scheduled : RunState.Ready, DueMs: job.DueMs);
+        var state = claim.MustWait && !isOrdered ? RunState.Scheduled : RunState.Ready;
+        return new ItemResult(ResultCode.Done, job.Seq, state, DueMs: job.DueMs);
     }
 }

@@ -60,14 +60,17 @@ internal sealed class ClockRewinder(
         // Runs behind the head of an ordered key are put back at once, so that no new run can get between them.
         var ordered = new TicketList(pool);
         ready.TakeOutOrdered(ordered);
+        var noLongerDue = new List<long>();
         while (ordered.Count > 0)
         {
             var ticket = ordered.RemoveFirst();
-            if (runs.IsReadyFor(in ticket) && ready.IsBehindHead(in ticket))
+            if (runs.IsReadyFor(in ticket) && ready.IsBehindHead(in ticket) && !PutFiredBack(in ticket))
             {
-                PutFiredBack(in ticket);
+                noLongerDue.Add(ticket.Seq);
             }
         }
+
+        noLongerDue.ForEach(seq => ready.GiveUpPlace(seq, isForced: false));
     }
 
     /// <summary>
@@ -90,9 +93,9 @@ internal sealed class ClockRewinder(
                 continue;
             }
 
-            if (runs.IsReadyFor(in ticket))
+            if (runs.IsReadyFor(in ticket) && !PutFiredBack(in ticket))
             {
-                PutFiredBack(in ticket);
+                ready.GiveUpPlace(ticket.Seq, isForced: false);
             }
 
             _firedLeft--;
@@ -140,13 +143,14 @@ internal sealed class ClockRewinder(
         return true;
     }
 
-    private void PutFiredBack(in Ticket ticket)
+    // Returns whether the run is still ready.
+    private bool PutFiredBack(in Ticket ticket)
     {
         var queue = queues[ticket.Queue];
         if (ticket.Due <= entry.ClockMs)
         {
             ready.PutBack(queue, in ticket);
-            return;
+            return true;
         }
 
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
@@ -165,7 +169,7 @@ internal sealed class ClockRewinder(
             }
 
             ready.PutBack(queue, ticket.At(Math.Max(0, ticket.Due - _byMs)));
-            return;
+            return true;
         }
 
         // If the run has a row, use the row's ticket, so that the timing wheel delivers it individually. Only runs
@@ -174,7 +178,6 @@ internal sealed class ClockRewinder(
         if (!ready.TryLeaveOrder(queue, in ticket))
         {
             ready.Leave(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
-            ready.GiveUpPlace(ticket.Seq, isForced: false);
         }
 
         queues.CountScheduled(queue, ticket.Due, 1);
@@ -193,6 +196,7 @@ internal sealed class ClockRewinder(
         }
 
         runs.Wheel.PutBack(in waiting);
+        return false;
     }
 
     private bool StaysReady(in Ticket ticket) => ticket.Basis == DueTimeBase.Now || IsWrongDelay(in ticket);
@@ -226,7 +230,7 @@ internal sealed class ClockRewinder(
     private bool TryMoveDelay(in Ticket ticket)
     {
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
-        if (!runs.Live[ticket.Seq]
+        if (!runs.Live[ticket.Seq] || ticket.Due == Ticket.DueMax
             || !(hasRow ? runs[slot].DelayEra == _era && runs.IsWaitingFor(in ticket) : IsWrongDelay(in ticket)))
         {
             return false;

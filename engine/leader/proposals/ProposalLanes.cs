@@ -107,6 +107,12 @@ internal sealed partial class ProposalLanes : IDisposable
             throw new NotLeaderException();
         }
 
+        if (!_clock.HasAgreedTime)
+        {
+            // The members' clocks are otherwise compared only every two seconds.
+            _clock.Note(_options.AgreedTime()?.OffsetTicks);
+        }
+
         if (command is SubmitBlock block && (_clock.DatesFromMs ?? _clock.DelaysFromMs) is not null)
         {
             // Split the block into individual jobs, because due times may need adjusting while the clock is being
@@ -202,8 +208,20 @@ internal sealed partial class ProposalLanes : IDisposable
         },
         (RescheduleJobs { DueIsDelay: true, DueMs: > 0 } change, { } from) =>
             change with { DueMs = from + change.DueMs, DueIsDelay = false },
+        (AckRuns ack, { } from) => ack with
+        {
+            Items = Array.ConvertAll(ack.Items, item => WithLag(item, from - _clock.NowMs())),
+        },
         _ => command,
     };
+
+    // Lengthens a snooze or a requested retry delay by the time that the coming jump will skip.
+    private static AckItem WithLag(AckItem item, long lagMs)
+    {
+        var delayMs = item.AckType == AckType.Snooze ? Math.Max(item.DelayMs, Limits.SnoozeMsMin) : item.DelayMs;
+        var longer = item with { DelayMs = delayMs + lagMs };
+        return delayMs > 0 && CommandBounds.Hold(in longer) ? longer : item;
+    }
 
     private void EnqueueControl(Proposal proposal)
     {

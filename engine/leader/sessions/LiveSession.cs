@@ -56,11 +56,14 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
         }
     }
 
-    /// <summary>
-    /// True once the worker has connected to this leader. Until then <see cref="Started"/> may be incomplete, because
-    /// the worker reported to a previous leader.
-    /// </summary>
+    /// <summary>True once the worker has connected to this leader.</summary>
     public bool HasSpoken { get; private set; }
+
+    /// <summary>
+    /// Whether a lease that is missing from <see cref="Started"/> has not started. That is unknown for a session from
+    /// an earlier term until the worker has sent credit: its hello may be older than its last report to another leader.
+    /// </summary>
+    public bool AreStartsKnown { get; set; }
 
     /// <summary>See <see cref="WorkerView.IsAbandoned"/>.</summary>
     public bool IsAbandoned { get; set; }

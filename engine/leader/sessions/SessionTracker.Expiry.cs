@@ -95,7 +95,7 @@ internal sealed partial class SessionTracker
             try
             {
                 var expire =
-                    new ExpireSession(session.Number, MarksOf(session)) { IsStartUnknown = !session.HasSpoken };
+                    new ExpireSession(session.Number, MarksOf(session)) { IsStartUnknown = !session.AreStartsKnown };
                 var applied = await ProposeAsync(expire);
                 if (applied.Result.Code != ResultCode.Partial)
                 {

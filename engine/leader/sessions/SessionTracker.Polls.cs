@@ -8,7 +8,7 @@ internal sealed partial class SessionTracker
     public async Task<ResultCode> AckAsync(SessionId id, AckItem item)
     {
         // Look the session up in the engine, which also tracks expired sessions. An expired session can still ack until
-        // the job is leased to another worker or the session ID is reused.
+        // the job is leased again.
         var number = NumberOf(id);
         if (number == 0)
         {

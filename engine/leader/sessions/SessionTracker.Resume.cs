@@ -19,7 +19,9 @@ internal sealed partial class SessionTracker
         session.LastSeenAt = _time.GetTimestamp();
         (session.Address, session.DeclaredSlots) = (hello.Address ?? caller, hello.DeclaredSlots);
         (session.Types, session.IsWithoutStream) = (hello.Types, hello.IsWithoutStream);
-        session.Started.UnionWith(hello.StartedTokens.Where(held.Contains));
+
+        // A polling worker starts every job that it receives, and any earlier poll may have delivered these.
+        session.Started.UnionWith(hello.IsWithoutStream ? held : hello.StartedTokens.Where(held.Contains));
         session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), index)
         {
             Resumed = true,
@@ -39,12 +41,12 @@ internal sealed partial class SessionTracker
 
     // Releases leases whose job records are corrupt, so that they do not occupy worker slots. Acking them as an
     // unsupported type does not use up an attempt. The jobs become ready again within a minute, and another leader may
-    // be able to read them.
+    // be able to read them. A lease that may have started is left to its worker.
     private async Task SnoozeAsync(LiveSession session, LeaseView[] leases)
     {
         ReadOnlyMemory<byte> error = "RECORD_CORRUPT: the leader could not read this job from its store."u8.ToArray();
-        var items = Array.ConvertAll(
-            leases, lease => new AckItem(lease.Run.Seq, lease.Token, AckType.UnsupportedType, error));
+        AckItem[] items = [.. leases.Where(lease => !session.Started.Contains(lease.Token.Value))
+            .Select(lease => new AckItem(lease.Run.Seq, lease.Token, AckType.UnsupportedType, error))];
         await ProposeAsync(new AckRuns(session.Number, FencingToken.None, 0, default, items));
     }
 

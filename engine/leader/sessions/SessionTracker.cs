@@ -216,6 +216,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
 
     public void SetCredit(LiveSession session, int slots, int prefetch, long bytes)
     {
+        session.AreStartsKnown = true;
         session.Slots = Math.Clamp(slots, 0, Limits.LeasesPerSession);
         session.Prefetch = Math.Clamp(prefetch, 0, Limits.LeasesPerSession - session.Slots);
         session.WindowBytes = Math.Max(bytes, 0);
@@ -317,7 +318,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
                 var number = (uint)applied.Results[i].Number;
                 if (_host.Read(engine => engine.Sessions.Find(number)) is { } view)
                 {
-                    var session = new LiveSession(view, _time.GetTimestamp());
+                    var session = new LiveSession(view, _time.GetTimestamp()) { AreStartsKnown = true };
                     _sessions.TryAdd(number, session);
                     ArmExpiry(session.Timeout < IdleMax ? session.Timeout : IdleMax);
                 }

@@ -30,6 +30,9 @@ internal sealed class LeaderClock(TimeProvider time)
     /// <summary>True when the members' clocks agree on the time.</summary>
     public bool IsRightKnown { get; private set; }
 
+    /// <summary>True if the last call of <see cref="Note"/> had a time.</summary>
+    public bool HasAgreedTime => _agreedOffset is not null;
+
     /// <summary>
     /// How far the members' agreed time is ahead of this clock; negative if it is behind. Zero if there is no agreed
     /// time or this clock is paused.

@@ -104,6 +104,9 @@ internal sealed record OrderedRunSeen(long Seq, string Line, RunState State, boo
 {
     /// <summary>True if the rules leave open when the run joined its line.</summary>
     public bool IsInDoubt { get; init; }
+
+    /// <summary>True for a follow-up that goes before the run that blocked its key.</summary>
+    public bool IsPassing { get; init; }
 }
 
 internal sealed record NamespaceDeleted(string Name) : Fact;

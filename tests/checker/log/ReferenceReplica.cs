@@ -106,6 +106,7 @@ internal sealed class ReferenceReplica : IDisposable
             Blocks: run.Queue.Order.Ordering == KeyOrdering.Block && !run.IsDeleted)
         {
             IsInDoubt = run.MayBeReady || run.HasTwin,
+            IsPassing = run.Queue.Order.IsPassing(run),
         };
 
     private static Move MoveOf(ModelRun run) =>

@@ -57,6 +57,14 @@ internal sealed class OrderRules(Counts counts)
 
     private void CheckLease(OrderedRunSeen run)
     {
+        var passing = _places.Values.Where(other => other.Run.IsPassing && other.Run.Line == run.Line)
+            .MinBy(static other => other.Run.Seq)?.Run;
+        if (passing is not null)
+        {
+            Rule.Hold("P19", passing.Seq == run.Seq, $"{run} was leased before the follow-up {passing} had finished.");
+            return;
+        }
+
         if (!_heads.TryAdd(run.Line, run.Seq))
         {
             var head = _places[_heads[run.Line]].Run;

@@ -75,9 +75,11 @@ internal sealed class AckRules(ModelState state)
     }
 
     // Whether a session may ack a lease. Only the lease holder may do so while its session is open. After that, another
-    // session may ack the lease by giving the holder's session number.
-    private bool MaySpeak(uint holder, uint ackingSession, uint named) =>
-        named == holder && (named == ackingSession || !state.Sessions.ContainsKey(named));
+    // session may ack the lease by giving the number of the holder, or of the last session that reused the holder's ID.
+    private bool MaySpeak(uint holder, uint ackingSession, uint named) => state.Sessions.ContainsKey(holder)
+        ? named == holder && named == ackingSession
+        : named == holder || (state.SessionIds.TryGetValue(holder, out var id)
+            && state.SessionIds.Where(each => each.Value == id).Max(static each => each.Key) == named);
 
     // True if this ack repeats an earlier ack that ended the lease without finishing the run. Such a repeat must get
     // the same result as the original.

@@ -110,7 +110,7 @@ internal sealed class GrantRules(ModelState state)
                 $"{run} may run {run.Policy.RunTimeoutMs} ms, its block {block.RunTimeoutMs}.");
         }
 
-        run.Queue.Order.CheckIsFirst(run);
+        run.Queue.Order.CheckIsFirst(run, state.Keys.AwaitedBy(run));
         credit.Charge(run);
         CheckLimits(run);
         run.Queue.Serve(run);

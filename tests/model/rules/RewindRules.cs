@@ -49,7 +49,7 @@ internal sealed class RewindRules(ModelState state)
     {
         var isReady = run.State == RunState.Ready;
         var dueMs = isReady ? run.ReadyMs : run.WaitsUntilMs;
-        var isFromWrongClock = run.DelayEra == era || (isReady && run.DelayEra == -1);
+        var isFromWrongClock = (run.DelayEra == era && !run.IsPaused) || (isReady && run.DelayEra == -1);
         if (isFromWrongClock && (!isReady || dueMs > state.ClockMs))
         {
             run.WasTouched |= !isReady || run.DelayEra != -1 || !run.IsPlain;

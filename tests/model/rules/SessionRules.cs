@@ -8,7 +8,6 @@ namespace Sched.Tests.Model;
 internal sealed class SessionRules(ModelState state)
 {
     private readonly ReturnTransitions _moves = new(state);
-    private readonly HashSet<uint> _numbersUsed = [];
 
     public void Check(OpenSession open, Result result)
     {
@@ -32,7 +31,7 @@ internal sealed class SessionRules(ModelState state)
         }
 
         Expect.Code(result, ResultCode.Done);
-        if (result.Number is <= 0 or > uint.MaxValue || !_numbersUsed.Add((uint)result.Number))
+        if (result.Number is <= 0 or > uint.MaxValue || !state.SessionIds.TryAdd((uint)result.Number, open.Id))
         {
             throw new ModelMismatchException($"{result.Number} cannot be the number of a new session.");
         }

@@ -271,6 +271,7 @@ internal sealed class SubmitRules(ModelState state)
         state.Runs.Add(seq, run);
         space.RunsById[run.Id] = run;
         state.Keys.Take(run);
+        queue.Order.NoteSubmitted(run);
         return run;
     }
 
@@ -283,7 +284,6 @@ internal sealed class SubmitRules(ModelState state)
             state.Schedule(run, run.DueMs);
         }
         else if (run.Queue.Order.AppliesTo(run) && state.WheelTimeMs < state.ClockMs
-            && state.Keys.AwaitedBy(run) is null
             && (actual == RunState.Scheduled || state.Runs.Values.Any(other => other.Queue == run.Queue
                 && other is { State: RunState.Scheduled, MayBeReady: false } && other.Key == run.Key
                 && other.WaitsUntilMs <= state.ClockMs)))

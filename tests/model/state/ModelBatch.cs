@@ -88,7 +88,7 @@ internal sealed class ModelBatch(string space, string name, OpenBatch open, long
     public int BytesOf(FollowUpKind kind) =>
         (kind == FollowUpKind.OnBatchEnd ? open.Batch.Spec.OnDead : open.Batch.Spec.OnSuccess).Length;
 
-    public bool HasExpired(long steadyMs) => IsOver && IsQuiet
+    public bool HasExpired(long steadyMs) => IsOver && IsQuiet && !Members.Any(static run => run.IsBlocking)
         && steadyMs >= EndedMs + (long)(HasFailed ? FailureKept : SuccessKept).TotalMilliseconds
         && Outcomes.All(outcome => steadyMs >= outcome.ExpiresMs || (outcome.IsDead && !HasDead));
 }

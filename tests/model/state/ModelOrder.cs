@@ -14,6 +14,9 @@ internal sealed class ModelOrder(ModelQueue queue)
     // The ready runs with a key, and the command that made each of them ready.
     private readonly Dictionary<ModelRun, long> _ready = [];
 
+    // The unfinished follow-ups that go before the run that blocked their key, oldest first.
+    private readonly List<ModelRun> _passing = [];
+
     public KeyOrdering Ordering { get; set; }
 
     /// <summary>The finished runs that block their keys.</summary>
@@ -22,6 +25,18 @@ internal sealed class ModelOrder(ModelQueue queue)
     public bool AppliesTo(ModelRun run) => Ordering != KeyOrdering.None && run.Key.Length > 0;
 
     public bool HasStarted(ModelRun run) => _started.GetValueOrDefault(run.Key) == run;
+
+    public bool IsPassing(ModelRun run) => _passing.Contains(run);
+
+    public void NoteSubmitted(ModelRun run)
+    {
+        if (_started.GetValueOrDefault(run.Key) is { IsLive: false } blocking && run.Spec.Follows is { } cause
+            && ((cause.Kind, cause.Seq) == (FollowUpKind.OnDead, blocking.Seq)
+                || (cause.Kind, cause.Seq) == (FollowUpKind.OnBatchEnd, blocking.Batch?.Number)))
+        {
+            _passing.Add(run);
+        }
+    }
 
     /// <summary>Call this when a run has entered a state in this queue.</summary>
     public void NoteState(ModelRun run, long command)
@@ -40,7 +55,7 @@ internal sealed class ModelOrder(ModelQueue queue)
         {
             CheckLease(run);
         }
-        else if (!run.IsLive && !(run.KeepsPayload && Ordering == KeyOrdering.Block))
+        else if (!run.IsLive && !(run.KeepsPayload && Ordering == KeyOrdering.Block && HasStarted(run)))
         {
             Remove(run);
         }
@@ -49,6 +64,7 @@ internal sealed class ModelOrder(ModelQueue queue)
     public void Remove(ModelRun run)
     {
         _ready.Remove(run);
+        _passing.Remove(run);
         if (HasStarted(run))
         {
             _started.Remove(run.Key);
@@ -56,9 +72,16 @@ internal sealed class ModelOrder(ModelQueue queue)
     }
 
     /// <summary>Throws if a run that is about to be leased is not the first of its key.</summary>
-    public void CheckIsFirst(ModelRun run)
+    /// <param name="run">The run.</param>
+    /// <param name="awaited">The older run with its unique key for which it must wait.</param>
+    public void CheckIsFirst(ModelRun run, ModelRun? awaited)
     {
-        if (!AppliesTo(run) || HasStarted(run) || run.HasTwin)
+        if ((awaited ?? _passing.Find(each => each.Key == run.Key)) is { } first && first != run)
+        {
+            throw new ModelMismatchException($"{run} of {queue} was leased before {first} had finished.");
+        }
+
+        if (!AppliesTo(run) || HasStarted(run) || IsPassing(run) || run.HasTwin)
         {
             return;
         }
@@ -79,7 +102,7 @@ internal sealed class ModelOrder(ModelQueue queue)
 
     private void CheckLease(ModelRun run)
     {
-        if (!_started.TryAdd(run.Key, run) && !HasStarted(run))
+        if (!IsPassing(run) && !_started.TryAdd(run.Key, run) && !HasStarted(run))
         {
             throw new ModelMismatchException($"{run} of {queue} was leased while {_started[run.Key]} has its key.");
         }

@@ -68,11 +68,13 @@ internal sealed partial class ModelState
     /// <summary>Schedules removed in this log entry.</summary>
     public List<ModelSchedule> GoneSchedules { get; } = [];
 
-
     /// <summary>Waiting runs with a start deadline.</summary>
     public HashSet<ModelRun> Hurried { get; } = [];
 
     public Dictionary<uint, ModelSession> Sessions { get; } = [];
+
+    /// <summary>The ID of every session that was ever opened.</summary>
+    public Dictionary<uint, SessionId> SessionIds { get; } = [];
 
     /// <summary>
     /// True once any attempt has failed. Before that, the engine must not skip a ready run when granting leases.
@@ -154,7 +156,7 @@ internal sealed partial class ModelState
 
     public void MakeReady(ModelRun run, long readyMs, bool isReturned = false)
     {
-        if (Keys.AwaitedBy(run) is not null)
+        if (MustHoldBack(run))
         {
             HoldBack(run);
             return;
@@ -203,37 +205,17 @@ internal sealed partial class ModelState
         if (was == RunState.Ready)
         {
             queue.AddReady(run, isReturned: false);
+            if (MustHoldBack(run))
+            {
+                HoldBack(run);
+            }
+
             return;
         }
 
         run.IsAligned = false;
         run.MayBeReady = mayBeReady;
         _scheduled.Add(Waiting(run));
-    }
-
-    // Blocks a due run until an older run with the same unique key has finished. Like the engine, the model does this
-    // by setting a due time beyond the maximum.
-    private void HoldBack(ModelRun run)
-    {
-        if (!run.WasTouched)
-        {
-            run.FirstDueMs = Math.Min(run.FirstDueMs, ClockMs);
-        }
-
-        run.WasTouched = true;
-        Schedule(run, ModelRun.HeldMs);
-    }
-
-    private void LetGo(ModelRun run)
-    {
-        if (run.DelayEra == 0 && run.FirstDueMs > ClockMs)
-        {
-            Schedule(run, run.FirstDueMs);
-        }
-        else
-        {
-            MakeReady(run, ClockMs);
-        }
     }
 
     /// <summary>Makes all runs ready that are due at or before the given time.</summary>
@@ -244,7 +226,7 @@ internal sealed partial class ModelState
             var run = Runs[_scheduled.Min.Seq];
             var isLoose = run.MayBeReady;
             var dueMs = run.WaitsUntilMs;
-            if (Keys.AwaitedBy(run) is not null)
+            if (MustHoldBack(run))
             {
                 HoldBack(run);
                 continue;
@@ -327,8 +309,9 @@ internal sealed partial class ModelState
             run.Batch?.Dismissed.Add(run);
         }
 
-        // The run is unfinished again, so its on-dead job is no longer due.
-        Owed.Remove((run.Seq, FollowUpKind.OnDead));
+        // A pending on-dead job belongs to the replaced outcome. One that was submitted is not submitted again.
+        var wasOwed = Owed.Remove((run.Seq, FollowUpKind.OnDead)) || NewlyOwed.Contains((run, FollowUpKind.OnDead));
+        var mayOweOnDead = run.IsLive || wasOwed;
         run.Batch?.AwaitsFollowUpOf.Remove(run);
         var isFailure = run.IsLive && state is RunState.Dead or RunState.Unknown;
         run.Queue.ConsecutiveFailures += isFailure ? 1 : 0;
@@ -361,7 +344,7 @@ internal sealed partial class ModelState
             NewlyOwed.Add((run, FollowUpKind.OnSuccess));
             run.Batch?.AwaitsFollowUpOf.Add(run);
         }
-        else if (!run.Spec.Spec.OnDead.IsEmpty && state is RunState.Dead or RunState.Unknown)
+        else if (mayOweOnDead && !run.Spec.Spec.OnDead.IsEmpty && state is RunState.Dead or RunState.Unknown)
         {
             NewlyOwed.Add((run, FollowUpKind.OnDead));
             run.Batch?.AwaitsFollowUpOf.Add(run);

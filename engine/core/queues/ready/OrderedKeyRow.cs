@@ -14,19 +14,27 @@ public enum KeyOrdering : byte
     Continue = 2,
 }
 
-/// <summary>One key of an ordered queue. The row exists while the key has a head.</summary>
+/// <summary>One key of an ordered queue. The row exists while the key has a head or a passing follow-up.</summary>
 internal struct OrderedKeyRow : IListRow
 {
-    /// <summary>The ready runs behind the head, oldest first. Stale tickets are dropped lazily.</summary>
+    /// <summary>The ready runs that must wait, oldest first. Stale tickets are dropped lazily.</summary>
     public ChunkList Tickets;
 
     /// <summary>See <see cref="KeyRow.Number"/>.</summary>
     public long Number;
 
-    /// <summary>The only run of this key that may be leased.</summary>
+    /// <summary>The run at the front of the line; 0 if it has left while a follow-up is passing.</summary>
     public long Head;
 
-    /// <summary>The number of ready runs behind the head.</summary>
+    /// <summary>
+    /// The follow-ups that pass a blocked head, in order; 0 for none. These are its on-dead job and its batch's
+    /// on-finish job. The head cannot die again before they finish, so there are at most two.
+    /// </summary>
+    public long FollowUp;
+
+    public long NextFollowUp;
+
+    /// <summary>The number of ready runs that must wait.</summary>
     public long Behind;
 
     public uint Queue;
@@ -36,6 +44,9 @@ internal struct OrderedKeyRow : IListRow
 
     /// <summary>Whether the head is dead or unknown.</summary>
     public bool IsBlocked;
+
+    /// <summary>The only run of this key that may be leased.</summary>
+    public readonly long First => FollowUp != 0 ? FollowUp : Head;
 
     readonly ChunkList IListRow.Tickets => Tickets;
 
@@ -47,6 +58,8 @@ internal struct OrderedKeyRow : IListRow
     {
         fields.Pass(ref Number);
         fields.Pass(ref Head);
+        fields.Pass(ref FollowUp);
+        fields.Pass(ref NextFollowUp);
         fields.Pass(ref Behind);
         fields.Pass(ref Queue);
         fields.Pass(ref HasStarted);

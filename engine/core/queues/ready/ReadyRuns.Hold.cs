@@ -3,10 +3,14 @@ namespace Sched.Engine;
 /// <summary>Explains which queue setting blocks a ready run from being leased.</summary>
 internal sealed partial class ReadyRuns
 {
-    public BlockedRun HoldOf(QueueState queue, long seq) =>
-        PeekOrder(KeyNumberOf(seq)) is { Head: > 0 } order && order.Head != seq
-            ? HoldOf(in order)
-            : HoldOfKey(queue, KeyNumberOf(seq));
+    public BlockedRun HoldOf(QueueState queue, long seq) => PeekOrder(KeyNumberOf(seq)) switch
+    {
+        var order when order.NextFollowUp == seq => new BlockedRun(BlockReason.KeyOrder) { Head = order.FollowUp },
+        { First: > 0 } order when order.First != seq => HoldOf(in order),
+        _ when runs.Successions.TryFindOlder(seq, out var takeover) && takeover.MustWait =>
+            new BlockedRun(BlockReason.KeyOrder) { Head = takeover.Older },
+        _ => HoldOfKey(queue, KeyNumberOf(seq)),
+    };
 
     /// <summary>The number of a live run's fairness key; 0 if it has no key.</summary>
     public long KeyNumberOf(long seq) => runs.TryGetSide(seq, out var side) ? runs.Sides.Peek(side).Terms.Key : 0;
@@ -32,8 +36,9 @@ internal sealed partial class ReadyRuns
         return TryFindKey(queue, number, out var key) ? HoldOf(limits.PerKey, in key) : default;
     }
 
-    private static BlockedRun HoldOf(in OrderedKeyRow order) =>
-        new(order.IsBlocked ? BlockReason.KeyBlocked : BlockReason.KeyOrder) { Head = order.Head };
+    private static BlockedRun HoldOf(in OrderedKeyRow order) => order.IsBlocked
+        ? new BlockedRun(BlockReason.KeyBlocked) { Head = order.Head }
+        : new BlockedRun(BlockReason.KeyOrder) { Head = order.First };
 
     private BlockedRun HoldOf(RunLimit limit, in KeyRow key) =>
         key.Ready == 0 && PeekOrder(key.Number) is { Behind: > 0 } order ? HoldOf(in order)

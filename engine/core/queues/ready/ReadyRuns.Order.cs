@@ -3,21 +3,49 @@ using Sched.Wheel;
 namespace Sched.Engine;
 
 /// <summary>
-/// Strict order per key. Only a key's head enters a subqueue. The other ready runs wait in the key's own list, and
-/// count as throttled.
+/// Strict order per key. Only a key's first run enters a subqueue. The other ready runs wait in the key's own list,
+/// and count as throttled. So does the first run while it waits for an older run with its unique key.
 /// </summary>
 internal sealed partial class ReadyRuns
 {
     private readonly PagedTable<OrderedKeyRow> _orders = new();
 
-    // Map a key's number, and a head's sequence number, to the slot in _orders.
+    // Map a key's number, and the sequence number of a head or a passing follow-up, to the slot in _orders.
     private readonly SeqIndex _orderSlots = new();
     private readonly SeqIndex _heads = new();
 
-    /// <summary>Whether a ready run waits behind the head of its key.</summary>
-    public bool IsBehindHead(in Ticket ticket) =>
-        !ticket.IsPlain && _orders.Count > 0 && queues[ticket.Queue].Ordering != KeyOrdering.None
-        && KeyNumberOf(ticket.Seq) != 0 && !_heads.TryGet(ticket.Seq, out _);
+    /// <summary>Whether a ready run waits in the list of its key.</summary>
+    public bool IsBehindHead(in Ticket ticket) => _orders.Count > 0 && IsOrdered(in ticket)
+        && !(_heads.TryGet(ticket.Seq, out var slot) && MayGo(in _orders.Peek(slot), ticket.Seq));
+
+    /// <summary>Whether a live run has a key in an ordered queue.</summary>
+    public bool IsOrdered(in Ticket ticket) =>
+        !ticket.IsPlain && queues[ticket.Queue].Ordering != KeyOrdering.None && KeyNumberOf(ticket.Seq) != 0;
+
+    /// <summary>The run that blocks the key of a live run; 0 if there is none.</summary>
+    public long BlockingRunOf(QueueState queue, long seq) =>
+        TryFindKey(queue, KeyNumberOf(seq), out var key) && PeekOrder(key.Number) is { IsBlocked: true } order
+            ? order.Head
+            : 0;
+
+    /// <summary>Puts a new follow-up before the run that blocks its key.</summary>
+    public void Pass(long followUp, long blocking)
+    {
+        var isKnown = TryFindHead(blocking, out var slot);
+        Invariant.Holds(isKnown && _orders.Peek(slot).NextFollowUp == 0);
+        ref var order = ref _orders[slot];
+        (order.FollowUp == 0 ? ref order.FollowUp : ref order.NextFollowUp) = followUp;
+        _heads.Add(followUp, slot);
+    }
+
+    /// <summary>Lets a run go that has waited for an older run with its unique key, if it is first in line.</summary>
+    public void LetGo(long seq)
+    {
+        if (_heads.TryGet(seq, out var slot) && _orders.Peek(slot).First == seq)
+        {
+            LetFirstGo(ref _orders[slot]);
+        }
+    }
 
     /// <inheritdoc cref="QueueQueries.IsBlocking"/>
     public bool IsBlocking(long seq) => TryFindHead(seq, out var slot) && _orders.Peek(slot).IsBlocked;
@@ -55,42 +83,55 @@ internal sealed partial class ReadyRuns
         }
     }
 
-    /// <summary>Lets the next run of a key go if this run is its head. The run must not be in a subqueue.</summary>
+    /// <summary>
+    /// Removes a head or a passing follow-up from its place, and lets the next run go. The run must not be in a
+    /// subqueue.
+    /// </summary>
     /// <param name="seq">The run.</param>
-    /// <param name="isForced">Whether a head that was leased gives up its place, too.</param>
+    /// <param name="isForced">Whether a follow-up, or a head that was leased, gives up its place, too.</param>
     public void GiveUpPlace(long seq, bool isForced)
     {
-        if (!TryFindHead(seq, out var slot) || (_orders.Peek(slot).HasStarted && !isForced))
+        if (_orders.Count == 0 || !_heads.TryGet(seq, out var slot)
+            || (!isForced && (_orders.Peek(slot).Head != seq || _orders.Peek(slot).HasStarted)))
         {
             return;
         }
 
         ref var order = ref _orders[slot];
-        var queue = queues[order.Queue];
-        SetBlocked(ref order, isBlocked: false);
+        var wasFirst = order.First == seq;
         _heads.Remove(seq);
-        if (order.Behind == 0)
+        if (order.Head == seq)
         {
-            var isKnown = _keySlots.TryGet(order.Number, out var key);
-            Invariant.Holds(isKnown);
-            order.Tickets.Clear(pool);
-            _orderSlots.Remove(order.Number);
-            _orders.Remove(slot);
-            ForgetIfIdle(queue, key);
+            SetBlocked(ref order, isBlocked: false);
+            (order.Head, order.HasStarted) = (0, false);
+        }
+        else
+        {
+            (order.FollowUp, order.NextFollowUp) = (wasFirst ? order.NextFollowUp : order.FollowUp, 0);
+        }
+
+        if (order is { First: 0, Behind: 0 })
+        {
+            RemoveOrder(slot);
             return;
         }
 
-        var next = order.Tickets.RemoveFirst(pool);
-        while (next.Seq == seq || !runs.IsReadyFor(in next))
+        if (order.First == 0)
         {
-            entry.Spend(1);
-            next = order.Tickets.RemoveFirst(pool);
+            while (order.Tickets.First() is var next && (next.Seq == seq || !runs.IsReadyFor(in next)))
+            {
+                entry.Spend(1);
+                order.Tickets.RemoveFirst(pool);
+            }
+
+            order.Head = order.Tickets.First().Seq;
+            _heads.Add(order.Head, slot);
         }
 
-        (order.Head, order.HasStarted) = (next.Seq, false);
-        _heads.Add(next.Seq, slot);
-        CountBehind(queue, ref order, -1);
-        Add(queue, in next);
+        if (wasFirst)
+        {
+            LetFirstGo(ref order);
+        }
     }
 
     /// <summary>Takes a ready run out of the counters if it waits behind a head. Its ticket becomes stale.</summary>
@@ -127,7 +168,57 @@ internal sealed partial class ReadyRuns
         }
     }
 
-    // Makes a ready run its key's head, or else puts it at the end of the key's list and returns true.
+    private bool MayGo(in OrderedKeyRow order, long seq) => order.First == seq && !runs.Successions.MustWait(seq);
+
+    // Moves the first run from the key's list to its subqueue, if it is ready.
+    private void LetFirstGo(ref OrderedKeyRow order)
+    {
+        if (order.Behind > 0 && runs.Live[order.First] && MayGo(in order, order.First)
+            && TakeFirstTicket(ref order) is { } ticket)
+        {
+            CountBehind(queues[order.Queue], ref order, -1);
+            Add(queues[order.Queue], in ticket);
+        }
+    }
+
+    // A requeued head and a second follow-up can be anywhere in the list, so the whole list is rotated to find them.
+    private Ticket? TakeFirstTicket(ref OrderedKeyRow order)
+    {
+        if (order.Tickets.First() is var front && front.Seq == order.First && runs.IsReadyFor(in front))
+        {
+            return order.Tickets.RemoveFirst(pool);
+        }
+
+        Ticket? found = null;
+        for (var left = order.Tickets.Count; left > 0; left--)
+        {
+            var ticket = order.Tickets.RemoveFirst(pool);
+            if (ticket.Seq != order.First)
+            {
+                order.Tickets.Append(pool, in ticket);
+            }
+            else if (runs.IsReadyFor(in ticket))
+            {
+                found = ticket;
+            }
+        }
+
+        return found;
+    }
+
+    private void RemoveOrder(int slot)
+    {
+        ref var order = ref _orders[slot];
+        var queue = queues[order.Queue];
+        var isKnown = _keySlots.TryGet(order.Number, out var key);
+        Invariant.Holds(isKnown);
+        order.Tickets.Clear(pool);
+        _orderSlots.Remove(order.Number);
+        _orders.Remove(slot);
+        ForgetIfIdle(queue, key);
+    }
+
+    // Adds a ready run to its key's line. Returns true if it must wait in the key's list.
     private bool TryWaitBehindHead(QueueState queue, int key, in Ticket ticket)
     {
         var number = _keys.Peek(key).Number;
@@ -138,7 +229,7 @@ internal sealed partial class ReadyRuns
             IndexOrder(slot);
         }
 
-        if (_orders.Peek(slot).Head == ticket.Seq)
+        if (MayGo(in _orders.Peek(slot), ticket.Seq))
         {
             return false;
         }
@@ -154,10 +245,10 @@ internal sealed partial class ReadyRuns
     private bool TryFindHead(long seq, out int slot)
     {
         slot = -1;
-        return _orders.Count > 0 && _heads.TryGet(seq, out slot);
+        return _orders.Count > 0 && _heads.TryGet(seq, out slot) && _orders.Peek(slot).Head == seq;
     }
 
-    // Returns an empty row if the key has no head.
+    // Returns an empty row if the key has no line.
     private OrderedKeyRow PeekOrder(long number) =>
         _orders.Count > 0 && number != 0 && _orderSlots.TryGet(number, out var slot) ? _orders.Peek(slot) : default;
 
@@ -186,7 +277,14 @@ internal sealed partial class ReadyRuns
 
     private void IndexOrder(int slot)
     {
-        _orderSlots.Add(_orders.Peek(slot).Number, slot);
-        _heads.Add(_orders.Peek(slot).Head, slot);
+        ref readonly var order = ref _orders.Peek(slot);
+        _orderSlots.Add(order.Number, slot);
+        foreach (var seq in (ReadOnlySpan<long>)[order.Head, order.FollowUp, order.NextFollowUp])
+        {
+            if (seq != 0)
+            {
+                _heads.Add(seq, slot);
+            }
+        }
     }
 }

@@ -216,7 +216,7 @@ internal sealed partial class ReadyRuns : ITimedPart
             _lines.Remove(line);
         }
 
-        if (row.Leased > 0 || PeekOrder(row.Number).Head != 0)
+        if (row.Leased > 0 || PeekOrder(row.Number).First != 0)
         {
             return;
         }

@@ -23,7 +23,7 @@ internal sealed partial class ReadyRuns(
     public void Add(QueueState queue, in Ticket ticket, bool isReturned = false)
     {
         Invariant.Holds(ticket.Queue == queue.Number);
-        if (!ticket.IsPlain && runs.Successions.MustWait(ticket.Seq))
+        if (!ticket.IsPlain && runs.Successions.MustWait(ticket.Seq) && !IsOrdered(in ticket))
         {
             HoldBack(queue, in ticket);
             return;
@@ -58,7 +58,7 @@ internal sealed partial class ReadyRuns(
 
     /// <summary>
     /// Whether a due run is waiting for an older run with the same unique key to finish. Such a run is parked in the
-    /// timing wheel with the maximum due time.
+    /// timing wheel with the maximum due time, unless it has a place in the line of an ordered key.
     /// </summary>
     public static bool IsPaused(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.DueMax;
 

@@ -255,6 +255,7 @@ public static class RecordGenerators
             MayHaveRunTwice = attempts > 2,
             HasOnSuccess = session > 1,
             HasOnDead = attempts > 1,
+            OnDeadNumber = attempts > 3 ? seq : 0,
             Detail = detail,
         });
 
