@@ -219,8 +219,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private static AckItem WithLag(AckItem item, long lagMs)
     {
         var delayMs = item.AckType == AckType.Snooze ? Math.Max(item.DelayMs, Limits.SnoozeMsMin) : item.DelayMs;
-        var longer = item with { DelayMs = delayMs + lagMs };
-        return delayMs > 0 && CommandBounds.Hold(in longer) ? longer : item;
+        return delayMs > 0 ? item with { DelayMs = Math.Min(delayMs + lagMs, Limits.DueMsMax) } : item;
     }
 
     private void EnqueueControl(Proposal proposal)

@@ -67,7 +67,8 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
     {
         ({ Write: { } one }, { Write: { } other }) => one.Precedes(other),
         ({ Submissions: [var one, ..] }, { Submissions: [var other, ..] }) => first.Accepted < other.Call.Start
-            || (one.Call == other.Call && one.IsAccepted && one.Index < other.Index),
+            || (one.Call == other.Call && one.IsAccepted && one.Index < other.Index
+                && second.Submissions.Skip(1).All(again => again.Call.Start > one.Call.End)),
         _ => false,
     };
 
