@@ -57,7 +57,12 @@ public sealed record EverySpec(string Duration, long PhaseMs = 0) : TimeSpec;
 
 /// <summary>A fixed time between the end of a run and the next run. It cannot be combined with other rules.</summary>
 /// <param name="Duration">The delay, such as <c>90m</c> or <c>PT1H30M</c>.</param>
-public sealed record FixedDelaySpec(string Duration) : TimeSpec;
+public sealed record FixedDelaySpec(string Duration) : TimeSpec
+{
+    /// <summary>Returns the delay in milliseconds.</summary>
+    /// <exception cref="CalendarException">The duration is not valid.</exception>
+    public long ParseMs() => DurationText.ParseMs(Duration);
+}
 
 /// <summary>No times at all: the schedule runs only when it is triggered.</summary>
 public sealed record ManualSpec : TimeSpec;

@@ -42,7 +42,7 @@ internal static class SpecReader
             CronSpec cron => Zoned(
                 CronPattern.Parse(cron.Pattern, new HashKey(definition.Namespace, definition.Name)), definition, zone),
             EverySpec every => new IntervalTimes(DurationText.ParseMs(every.Duration), every.PhaseMs, zone),
-            FixedDelaySpec delay => new FixedDelayTimes(DurationText.ParseMs(delay.Duration), zone),
+            FixedDelaySpec delay => new FixedDelayTimes(delay.ParseMs(), zone),
             ManualSpec => Zoned(new ListedTimes([]), definition, zone),
             DaysSpec days => Zoned(Read(days), definition, zone),
             RRuleSpec rule => Zoned(RRuleTimes.Parse(rule.Text, budget), definition, zone, GapPolicy.Shift),

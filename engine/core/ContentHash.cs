@@ -78,7 +78,7 @@ public static class ContentHash
             (long)Of(schedule.Job, queue), (long)Hash(schedule.Definition.Span), (long)rules.Overlap,
             rules.ConcurrentMax, (long)rules.Misfire, rules.MisfireThresholdMs, rules.WindowMs, rules.MissedMax,
             rules.MissedIntervalMs, rules.LateAfterMs, rules.JitterMs, rules.RunsMax, rules.PauseAfterFailures,
-            rules.CatchesUp ? 1 : 0, rules.HasFixedDelay ? 1 : 0, schedule.BackfillAfterMs ?? -1,
+            rules.CatchesUp ? 1 : 0, rules.FixedDelayMs, schedule.BackfillAfterMs ?? -1,
             rules.MovesOccurrences ? 1 : 0, (long)Hash(System.Text.Encoding.UTF8.GetBytes(rules.Calendar ?? "")),
         ];
         Span<byte> bytes = stackalloc byte[fields.Length * sizeof(long)];

@@ -110,7 +110,7 @@ public sealed partial class JobEngine : IDisposable
         History = new HistoryQueries(_entry, _history, _batches);
         Sessions = new SessionQueries(_entry, _queues, _ready, _leases);
         Schedules = new ScheduleQueries(_entry, _queues, _schedules, _scheduleRuns, _builds, _scheduleHandler);
-        Planning = new PlanningQueries(_entry, _schedules, _zones);
+        Planning = new PlanningQueries(_schedules, _zones);
         Calendars = new CalendarQueries(_schedules.Calendars, _calendarHandler);
         Batches = new BatchQueries(_batches);
         BulkOperations = new BulkOperationQueries(_bulk);

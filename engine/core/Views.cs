@@ -172,10 +172,24 @@ public readonly record struct PlanningRequest(
     public CalendarView? Calendar { get; init; }
 
     /// <summary>
-    /// For a schedule that moves occurrences, when it was last put while active. Occurrences that the calendar moves to
-    /// this time or earlier precede the definition, and never run. Otherwise null.
+    /// For a schedule that moves occurrences, when its fire times were put, unless it was paused. Occurrences that the
+    /// calendar moves to this time or earlier never run. Otherwise null.
     /// </summary>
     public long? MovedAfterMs { get; init; }
+
+    /// <summary>
+    /// Whether <see cref="MovedAfterMs"/> is the schedule's creation, so that earlier occurrences need no outcome.
+    /// </summary>
+    public bool HasFirstTimes { get; init; }
+
+    /// <summary>
+    /// The time up to which a put must settle the occurrences of a schedule that moves them: the time of the put, or the
+    /// start of the pause. They are not merged with later occurrences. Null for none.
+    /// </summary>
+    public long? SplitMs { get; init; }
+
+    /// <summary>Whether the schedule is paused. Only the occurrences up to <see cref="SplitMs"/> are needed.</summary>
+    public bool IsPaused { get; init; }
 
     /// <summary>When the last run finished; 0 for never.</summary>
     public long FinishedMs { get; init; }

@@ -420,13 +420,12 @@ internal sealed class JobLookup(Replica node)
     /// <summary>When the job's last attempt would start if every attempt failed immediately.</summary>
     public static long TriedUntilMs(JobEngine engine, long seq, in RunView run, RunPolicy rules)
     {
-        var endMs = engine.Schedules.RetriesEndMs(seq, rules);
         var untilMs = Math.Max(run.DueMs, engine.Clock.NowMs);
         var next = run.State == RunState.Leased ? run.Attempts : run.Attempts + 1;
         for (var attempt = next; attempt < rules.AttemptsMax; attempt++)
         {
             var pauseMs = RunBackoff.Ms(engine.HashKey, seq, attempt, rules);
-            if (untilMs + pauseMs >= endMs)
+            if (engine.Schedules.IsOvertaken(seq, rules, untilMs, pauseMs))
             {
                 break;
             }

@@ -89,9 +89,12 @@ internal sealed class ScheduleRequests(
                 VersionOwner = caller.KeyOwnerIn(space),
                 Rules = RulesOf(schedule.Policy) with
                 {
-                    HasFixedDelay = schedule.Times!.FixedDelay.Length > 0,
+                    FixedDelayMs = schedule.Times!.FixedDelay.Length > 0
+                        ? new FixedDelaySpec(schedule.Times.FixedDelay).ParseMs()
+                        : 0,
                     Calendar = schedule.Times.Calendar.Length > 0 ? schedule.Times.Calendar : null,
                     MovesOccurrences = schedule.Times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip,
+                    TimesHash = TimesHashOf(schedule.Times),
                 },
                 Definition = DefinitionOf(schedule, ScheduleTimesReader.OwnerOf(space, schedule.Name)),
                 IsPaused = schedule.Paused,
@@ -183,12 +186,10 @@ internal sealed class ScheduleRequests(
     // deterministic, so that equal requests produce the same bytes.
     private static ReadOnlyMemory<byte> DefinitionOf(ScheduleSpec schedule, string owner)
     {
-        var times = schedule.Times.Clone();
-        times.TimeZone = times.TimeZone.Length == 0 ? "UTC" : times.TimeZone;
         var definition = new ScheduleSpec
         {
             Name = owner,
-            Times = times,
+            Times = Normalize(schedule.Times),
             Labels = { schedule.Labels },
             Runbook = schedule.Runbook,
 
@@ -205,6 +206,13 @@ internal sealed class ScheduleRequests(
 
         return bytes.ToArray();
     }
+
+    private static long TimesHashOf(ScheduleTimes times) => times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip
+        ? (long)(ContentHash.Hash(Normalize(times).ToByteArray()) >> 1)
+        : 0;
+
+    private static ScheduleTimes Normalize(ScheduleTimes times) =>
+        new(times) { TimeZone = times.TimeZone.Length == 0 ? "UTC" : times.TimeZone };
 
     private static ApiError? RulesError(string field, SchedulePolicy? rules)
     {

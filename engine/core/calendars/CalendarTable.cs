@@ -49,9 +49,9 @@ internal sealed class CalendarTable : ISnapshotPart
         _changed.Remove(KeyOf(space, name));
     }
 
-    public void Link(long schedule, string space, string name, long? movedAfterMs)
+    public void Link(long schedule, string space, string name, CalendarLink link)
     {
-        _links.Add(schedule, new CalendarLink(KeyOf(space, name), movedAfterMs, default));
+        _links.Add(schedule, link with { Calendar = KeyOf(space, name) });
         _calendars[KeyOf(space, name)].Users.Add(schedule);
     }
 
@@ -91,7 +91,7 @@ internal sealed class CalendarTable : ISnapshotPart
     {
         _lastRevision = fields.Pass(_lastRevision);
         fields.PassAll(_calendars.Values, new(new CalendarView("", "", 0, default, 0, 0), []), Pass, Restore);
-        fields.PassMany(_links, new(0, new CalendarLink("", null, default)), Pass, link =>
+        fields.PassMany(_links, new(0, new CalendarLink { Calendar = "" }), Pass, link =>
         {
             _links.Add(link.Key, link.Value);
             _calendars[link.Value.Calendar].Users.Add(link.Key);
@@ -112,12 +112,20 @@ internal sealed class CalendarTable : ISnapshotPart
     private static KeyValuePair<long, CalendarLink> Pass(
         ref SnapshotFields fields, KeyValuePair<long, CalendarLink> link)
     {
-        var (calendar, afterMs, (firstMs, lastMs, count, isAtLeast)) = link.Value;
-        return new(fields.Pass(link.Key), new CalendarLink(
-            fields.Pass(calendar),
-            fields.Pass(afterMs ?? long.MinValue) is > long.MinValue and var ms ? ms : null,
-            new(fields.Pass(firstMs), fields.Pass(lastMs), fields.Pass(count), fields.Pass(isAtLeast))));
+        var (firstMs, lastMs, count, isAtLeast) = link.Value.Merged;
+        return new(fields.Pass(link.Key), new CalendarLink
+        {
+            Calendar = fields.Pass(link.Value.Calendar),
+            TimesHash = fields.Pass(link.Value.TimesHash),
+            MovedAfterMs = PassTime(ref fields, link.Value.MovedAfterMs),
+            HasFirstTimes = fields.Pass(link.Value.HasFirstTimes),
+            SplitMs = PassTime(ref fields, link.Value.SplitMs),
+            Merged = new(fields.Pass(firstMs), fields.Pass(lastMs), fields.Pass(count), fields.Pass(isAtLeast)),
+        });
     }
+
+    private static long? PassTime(ref SnapshotFields fields, long? ms) =>
+        fields.Pass(ms ?? long.MinValue) is > long.MinValue and var passedMs ? passedMs : null;
 
     private void Restore(Calendar calendar)
     {
@@ -135,9 +143,3 @@ internal sealed class CalendarTable : ISnapshotPart
         public long ReplannedTo { get; set; }
     }
 }
-
-/// <summary>The state of a schedule that has a calendar.</summary>
-/// <param name="Calendar">The calendar's key.</param>
-/// <param name="MovedAfterMs">See <see cref="PlanningRequest.MovedAfterMs"/>.</param>
-/// <param name="Merged">The occurrences that land on the same time as the occurrence that was planned last.</param>
-internal readonly record struct CalendarLink(string Calendar, long? MovedAfterMs, SkippedOccurrences Merged);

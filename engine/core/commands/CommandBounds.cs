@@ -152,6 +152,7 @@ internal static class CommandBounds
         && rules.PauseAfterFailures is >= 0 and <= Limits.RunsPerSchedule
         && rules.MissedMax is >= 0 and <= Limits.MissedMax
         && rules.RunsMax >= 0
+        && rules is { FixedDelayMs: >= 0, TimesHash: >= 0 }
         && (!rules.HasFixedDelay || rules is { Overlap: ScheduleOverlap.Skip, ConcurrentMax: <= 1, Calendar: null })
         && (!rules.MovesOccurrences || rules.Calendar is not null)
         && rules.MisfireThresholdMs is >= 0 and <= Limits.MisfireThresholdMsMax

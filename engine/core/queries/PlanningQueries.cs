@@ -7,12 +7,10 @@ public sealed class PlanningQueries
     // microseconds.
     private const int PlacesPerLook = 4_096;
 
-    private readonly ApplyContext _entry;
     private readonly ScheduleTable _schedules;
     private readonly ZoneTable _zones;
 
-    internal PlanningQueries(ApplyContext entry, ScheduleTable schedules, ZoneTable zones) =>
-        (_entry, _schedules, _zones) = (entry, schedules, zones);
+    internal PlanningQueries(ScheduleTable schedules, ZoneTable zones) => (_schedules, _zones) = (schedules, zones);
 
     public ZoneFile Zones => _zones.File;
 
@@ -61,7 +59,7 @@ public sealed class PlanningQueries
             {
                 // With the new time zone data, the next occurrence may be earlier than the armed one, so replan from
                 // the current time.
-                var afterMs = row.ArmedAfterMs(_entry.ClockMs);
+                var afterMs = row.ArmedAfterMs(_schedules.History.OpenAfterMs(in row));
                 outdated.Add(RequestOf(in row, afterMs, armed: 0) with { ReplacesMs = row.First.FireTimeMs });
             }
         }
@@ -84,6 +82,9 @@ public sealed class PlanningQueries
         FinishedMs = _schedules.History.Of(in row).FinishedMs,
         Calendar = _schedules.Calendars.Of(in row),
         MovedAfterMs = row.MovesOccurrences ? _schedules.Calendars[row.Seq].MovedAfterMs : null,
+        HasFirstTimes = row.MovesOccurrences && _schedules.Calendars[row.Seq].HasFirstTimes,
+        SplitMs = row.MovesOccurrences ? _schedules.Calendars[row.Seq].SplitMs : null,
+        IsPaused = row.IsPaused,
         BytesMax = 1L << row.Terms.SizeClass,
         Passed = _schedules.FiredRanges.Of(row.Seq, afterMs),
     };

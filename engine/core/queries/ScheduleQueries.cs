@@ -151,11 +151,11 @@ public sealed class ScheduleQueries
     public long NewestEndOf(long schedule) => _runs.NewestEndOf(schedule);
 
     /// <summary>
-    /// Returns the time at which a failed schedule run stops being retried, so that it does not block the schedule's
-    /// next occurrence. Only applies to runs with the default retry policy.
+    /// Whether a schedule run that fails at the given time is not retried after the given wait, so that it does not
+    /// block the schedule's next occurrence. Only applies to runs with the default retry policy.
     /// </summary>
-    public long RetriesEndMs(long seq, RunPolicy rules) =>
-        rules.HasDefaultRetries ? _runs.NextSkippedMs(seq) : long.MaxValue;
+    public bool IsOvertaken(long seq, RunPolicy rules, long failedMs, long waitMs) =>
+        rules.HasDefaultRetries && _runs.IsOvertaken(seq, failedMs, waitMs);
 
     /// <summary>Whether an application declares the schedule set in code. False for the set of a YAML file.</summary>
     public bool IsSetClaimed(string space, string set) => _builds.Contains(space, set);

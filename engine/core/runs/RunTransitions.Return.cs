@@ -144,7 +144,7 @@ internal sealed partial class RunTransitions
     /// default policy retries for about a day, and the schedule would skip its occurrences for all that time.
     /// </summary>
     private bool IsOvertaken(long seq, RunPolicy policy, long waitMs) =>
-        policy.HasDefaultRetries && entry.ClockMs + waitMs >= scheduleRuns.NextSkippedMs(seq);
+        policy.HasDefaultRetries && scheduleRuns.IsOvertaken(seq, entry.ClockMs, waitMs);
 
     private bool IsTooOld(in RunRow row, RunPolicy policy, long waitMs) =>
         policy.MaxAgeMs > 0 && entry.ClockMs + waitMs > row.FirstDueMs + policy.MaxAgeMs;

@@ -25,6 +25,7 @@ internal sealed partial class RunTransitions(
             return;
         }
 
+        scheduleRuns.NoteIfOrphan(in job);
         BeginLife(new RunOptionsRow
         {
             Seq = job.Seq,

@@ -44,6 +44,12 @@ internal sealed class OccurrencePlanHandler(
             return ResultCode.RevisionConflict;
         }
 
+        if (row.IsSettling && step.Occurrences.Length > 0)
+        {
+            // The step was computed before the pause.
+            return ResultCode.RevisionConflict;
+        }
+
         if (step.Skipped is not null && row.Armed > 0)
         {
             // The occurrences that are already planned must fire or be dropped first, because they precede the skipped
@@ -63,6 +69,11 @@ internal sealed class OccurrencePlanHandler(
         if (step.Skipped is { } skipped)
         {
             Skip(ref row, in skipped, in step);
+        }
+        else if (row.IsSettling)
+        {
+            row.KnownMs = Math.Max(row.KnownMs, schedules.Calendars[row.Seq].SplitMs!.Value);
+            row.IsSettling = false;
         }
 
         // Accept occurrences until the log entry's byte budget is spent. The leader plans the remaining occurrences

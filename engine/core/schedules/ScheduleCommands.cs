@@ -207,10 +207,13 @@ public readonly record struct SchedulePolicy
     public bool CatchesUp { get; init; }
 
     /// <summary>
-    /// Whether each occurrence is planned only after the previous run has finished. The delay itself is part of the
-    /// definition. Requires a concurrency limit of 1 and <see cref="ScheduleOverlap.Skip"/>.
+    /// The time from the end of a run to the next occurrence, in ms; 0 for none. Requires a concurrency limit of 1 and
+    /// <see cref="ScheduleOverlap.Skip"/>.
     /// </summary>
-    public bool HasFixedDelay { get; init; }
+    public long FixedDelayMs { get; init; }
+
+    /// <summary>Whether each occurrence is planned only after the previous run has finished.</summary>
+    public bool HasFixedDelay => FixedDelayMs > 0;
 
     /// <summary>The name of the schedule's calendar in its namespace; null for none.</summary>
     public string? Calendar { get; init; }
@@ -220,6 +223,12 @@ public readonly record struct SchedulePolicy
     /// time, which may be days before or after its due time.
     /// </summary>
     public bool MovesOccurrences { get; init; }
+
+    /// <summary>
+    /// With <see cref="MovesOccurrences"/>, a non-negative hash of the part of the definition that sets the fire times.
+    /// A put with the same hash leaves the moved occurrences as they are.
+    /// </summary>
+    public long TimesHash { get; init; }
 }
 
 /// <summary>What happens to an occurrence when the schedule is at its concurrency limit.</summary>

@@ -289,12 +289,8 @@ internal sealed class ScheduleFiring(
     /// </summary>
     private void ReplaceOldest(int slot, in WaitingOccurrence occurrence)
     {
-        while (schedules.Waiting.TryTake(ref schedules[slot], out var older, occurrence.Ticket.Due))
-        {
-            schedules.Waiting.Drop(ref schedules[slot], in older, ScheduleOutcome.DroppedBuffer);
-        }
-
         ref var row = ref schedules[slot];
+        schedules.Waiting.DropAll(ref row, ScheduleOutcome.DroppedBuffer, occurrence.Ticket.Due);
         if (!row.HasCapacity)
         {
             Stop(row.OldestRun, isForced: row.Overlap == ScheduleOverlap.TerminateOther);

@@ -125,7 +125,7 @@ internal sealed partial class ScheduleHandler
             return new ItemResult(found);
         }
 
-        if (isKnown && !TrySettle(slot))
+        if (isKnown && !(TrySettle(slot) && TrySettlePostponed(slot, spec.Rules)))
         {
             return new ItemResult(ResultCode.NotSettled, revision);
         }
@@ -143,6 +143,7 @@ internal sealed partial class ScheduleHandler
         revision = WriteRecord(in spec, space.Number, queue, change);
         slot = isKnown ? slot : schedules.Add(name, space, revision, in spec);
         Define(slot, revision, in spec, queues[queue], policy);
+        scheduleRuns.AdoptOrphans(slot);
         return new ItemResult(ResultCode.Done, revision);
     }
 
@@ -198,10 +199,16 @@ internal sealed partial class ScheduleHandler
         row.Terms = RunOptions.Of(in job, queue.Number, policy, entry.HashKey);
         row.SetRules(spec.Rules);
         row.Failures = 0;
-        row.IsExhausted = row.HasStartedAll = false;
+        row.IsExhausted = row.HasStartedAll = row.IsSettling = false;
         if (!hasMoved)
         {
             schedules.ForgetCame(ref row);
+        }
+
+        if (row.HasFixedDelay)
+        {
+            // They would start one after another, without the delay.
+            schedules.Waiting.DropAll(ref row, ScheduleOutcome.DroppedBuffer);
         }
 
         if (row.Waiting > 0)
@@ -215,26 +222,65 @@ internal sealed partial class ScheduleHandler
         schedules.Unplanned.Update(ref row);
     }
 
-    // A new definition applies from now on. But moved occurrences may have fired ahead of their time, or may still be
-    // pending although their time has passed.
-    private long KnownAfterPut(in ScheduleRow row, in SchedulePolicy rules) =>
-        rules.HasFixedDelay && row.MovesOccurrences ? entry.ClockMs
-        : row.IsPaused || row.IsBackfill || (row.MovesOccurrences && rules.MovesOccurrences) ? row.KnownMs
-        : row.MovesOccurrences ? Math.Max(row.KnownMs, entry.ClockMs)
-        : schedules.History.CameToMs(in row);
+    /// <summary>
+    /// Before a put changes the fire times, fires the occurrences whose fire time has passed but that the calendar has
+    /// postponed. They wait for their moved time. Returns false if the put must wait for the leader to plan them.
+    /// </summary>
+    private bool TrySettlePostponed(int slot, in SchedulePolicy rules)
+    {
+        ref var row = ref schedules[slot];
+        if (!row.MovesOccurrences || row.IsBackfill || KeepsMovedTimes(in row, in rules))
+        {
+            return true;
+        }
+
+        var link = schedules.Calendars[row.Seq];
+        if (row.IsPaused)
+        {
+            row.IsSettling = !row.IsExhausted && row.KnownMs < link.SplitMs;
+        }
+        else if (row.Armed > 0 && link.Straddles(row.First.FireTimeMs, entry.ClockMs))
+        {
+            // Only the leader knows how many of the merged occurrences have passed.
+            schedules.Calendars[row.Seq] = link with { SplitMs = entry.ClockMs };
+            schedules.Disarm(slot);
+        }
+        else
+        {
+            firing.FireArmed(slot, long.MinValue, entry.ClockMs);
+        }
+
+        schedules.Unplanned.Update(ref row);
+        return !row.NeedsOccurrences;
+    }
+
+    private bool KeepsMovedTimes(in ScheduleRow row, in SchedulePolicy rules) =>
+        row.MovesOccurrences && rules.MovesOccurrences && schedules.Calendars[row.Seq].TimesHash == rules.TimesHash;
+
+    // New fire times apply from now on, or from the start of the pause, but after the occurrences that fired early.
+    private long KnownAfterPut(in ScheduleRow row, in SchedulePolicy rules)
+    {
+        var fromMs = row.IsPaused ? row.KnownMs : entry.ClockMs;
+        return row.IsBackfill || KeepsMovedTimes(in row, in rules) ? row.KnownMs
+            : rules.HasFixedDelay ? Math.Min(fromMs, entry.ClockMs)
+            : Math.Max(fromMs, schedules.History.Of(in row).ProcessedMs);
+    }
 
     // Call this before the row gets the new definition.
     private void LinkCalendar(in ScheduleRow row, in SchedulePolicy rules, string space)
     {
         // The occurrences of a pause are handled on resume, even if the definition has changed in between.
-        var movedAfterMs = !rules.MovesOccurrences || row.IsBackfill ? null
-            : row is not { IsPaused: true, Revision: not 0 } ? entry.ClockMs
-            : row.HasCalendar ? schedules.Calendars[row.Seq].MovedAfterMs
-            : null;
+        var isActive = row is not { IsPaused: true, Revision: not 0 };
+        var link = KeepsMovedTimes(in row, in rules) ? schedules.Calendars[row.Seq] : new CalendarLink
+        {
+            TimesHash = rules.TimesHash,
+            MovedAfterMs = rules.MovesOccurrences && !row.IsBackfill && isActive ? entry.ClockMs : null,
+            HasFirstTimes = row.Revision == 0,
+        };
         schedules.Calendars.Unlink(in row);
         if (rules.Calendar is { } calendar)
         {
-            schedules.Calendars.Link(row.Seq, space, calendar, movedAfterMs);
+            schedules.Calendars.Link(row.Seq, space, calendar, link);
         }
     }
 }

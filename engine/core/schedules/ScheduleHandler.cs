@@ -110,16 +110,19 @@ internal sealed partial class ScheduleHandler(
             return 0;
         }
 
-        row.IsPaused = row.IsHalfDeleted = false;
+        row.IsPaused = row.IsHalfDeleted = row.IsSettling = false;
         row.Failures = 0;
         schedules.SetNote(slot, "");
+        schedules.History.RejectOlderPlans(ref row);
+        if (row.MovesOccurrences)
+        {
+            schedules.Calendars[row.Seq] = schedules.Calendars[row.Seq] with { SplitMs = null };
+        }
+
         if (!catchesUp && !row.CatchesUp && !row.IsBackfill)
         {
             row.PausedUntilMs = entry.ClockMs;
-            while (schedules.Waiting.TryTake(ref row, out var waiting, entry.ClockMs))
-            {
-                schedules.Waiting.Drop(ref row, in waiting, ScheduleOutcome.SkippedPaused);
-            }
+            schedules.Waiting.DropAll(ref row, ScheduleOutcome.SkippedPaused, entry.ClockMs);
         }
 
         if (row.Waiting > 0)

@@ -37,9 +37,12 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         return lines;
     }
 
-    /// <summary>The current time, or the later fire time of an occurrence that fired early.</summary>
-    public long CameToMs(in ScheduleRow row) =>
-        Of(in row).CameInEra == entry.Era ? Math.Max(entry.ClockMs, Of(in row).CameToMs) : entry.ClockMs;
+    /// <summary>
+    /// The time after which a replan starts: the current time, or the later fire time of an occurrence that was
+    /// processed early. A fixed delay has no fire times that could repeat.
+    /// </summary>
+    public long OpenAfterMs(in ScheduleRow row) =>
+        row.HasFixedDelay ? entry.ClockMs : Math.Max(entry.ClockMs, Of(in row).ProcessedMs);
 
     /// <summary>Records that an occurrence fired, whatever its outcome.</summary>
     public void NoteFired(ref ScheduleRow row, in ArmedOccurrence armed)
@@ -52,6 +55,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         }
 
         history.CameToMs = armed.FireTimeMs;
+        history.ProcessedMs = Math.Max(history.ProcessedMs, armed.FireTimeMs);
         BeginDay(ref row, armed.Day);
         ExpectSuccessSince(ref row, row.MovesOccurrences ? armed.DueMs : armed.FireTimeMs);
     }
@@ -62,6 +66,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         ref var history = ref Change(ref row);
         history.CameFromMs = Math.Min(history.CameFromMs, merged.FirstMs);
         history.CameToMs = Math.Max(history.CameToMs, merged.LastMs);
+        history.ProcessedMs = Math.Max(history.ProcessedMs, merged.LastMs);
         AddSkipped(ref row, ScheduleOutcome.Merged, in merged);
     }
 
@@ -79,6 +84,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     public void AddSkipped(ref ScheduleRow row, ScheduleOutcome outcome, in SkippedOccurrences skipped, int[] days)
     {
         AddSkipped(ref row, outcome, in skipped);
+        Change(ref row).ProcessedMs = Math.Max(Of(in row).ProcessedMs, skipped.LastMs);
         foreach (var day in days)
         {
             BeginDay(ref row, day);
@@ -118,9 +124,17 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     public void NoteFinish(ref ScheduleRow row)
     {
         Change(ref row).FinishedMs = entry.ClockMs;
-        if (row.HasFixedDelay)
+        RejectOlderPlans(ref row);
+    }
+
+    /// <summary>
+    /// Advances the position of a schedule with a fixed delay, so that a plan from an earlier finish is rejected. During
+    /// a pause the position stays, because a put may give the pause fire times that count from there.
+    /// </summary>
+    public void RejectOlderPlans(ref ScheduleRow row)
+    {
+        if (row is { HasFixedDelay: true, IsPaused: false })
         {
-            // Always advance, so that a plan that was computed from an earlier finish no longer continues.
             row.KnownMs = Math.Max(row.KnownMs + 1, entry.ClockMs);
         }
     }
@@ -178,6 +192,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         history.CameBeforeToMs = Math.Min(history.CameBeforeToMs, entry.ClockMs);
         history.AwaitedMs = history.AwaitedMs > entry.ClockMs ? 0 : history.AwaitedMs;
         history.MissedDueMs = Math.Min(history.MissedDueMs, entry.ClockMs);
+        history.ProcessedMs = Math.Min(history.ProcessedMs, entry.ClockMs);
         history.FinishedMs = Math.Min(history.FinishedMs, entry.ClockMs);
     }
 

@@ -27,6 +27,9 @@ internal struct ScheduleRow : IRow
     /// <summary>Occurrences up to this time are skipped, because the schedule was paused.</summary>
     public long PausedUntilMs;
 
+    /// <summary>See <see cref="SchedulePolicy.FixedDelayMs"/>.</summary>
+    public long FixedDelayMs;
+
     /// <summary>The next armed occurrences, in order. <c>Seq</c> 0 means none.</summary>
     public ArmedOccurrence First;
 
@@ -43,7 +46,6 @@ internal struct ScheduleRow : IRow
     public RunOptions Terms;
     public uint Namespace;
     public byte Priority;
-    public bool HasFixedDelay;
     public bool HasCalendar;
     public bool MovesOccurrences;
 
@@ -87,6 +89,12 @@ internal struct ScheduleRow : IRow
     /// </summary>
     public bool IsHalfDeleted;
 
+    /// <summary>
+    /// The schedule is paused, and a put waits for the leader to skip the occurrences up to
+    /// <see cref="CalendarLink.SplitMs"/>.
+    /// </summary>
+    public bool IsSettling;
+
     /// <summary>The definition has no further occurrences, or the schedule has reached its run limit.</summary>
     public bool IsExhausted;
 
@@ -101,6 +109,8 @@ internal struct ScheduleRow : IRow
 
     public readonly int Armed => First.Seq == 0 ? 0 : Second.Seq == 0 ? 1 : 2;
 
+    public readonly bool HasFixedDelay => FixedDelayMs > 0;
+
     public readonly bool HasCapacity => Overlap == ScheduleOverlap.AllowAll
         ? Running < Limits.RunsPerSchedule
         : Running < ConcurrentMax;
@@ -110,10 +120,12 @@ internal struct ScheduleRow : IRow
         HasFixedDelay ? Armed + Running + Waiting == 0 : (MovesOccurrences ? First : Second).Seq == 0;
 
     /// <summary>The time after which the armed occurrences would be planned again.</summary>
-    public readonly long ArmedAfterMs(long clockMs) =>
-        First.Seq == 0 || MovesOccurrences ? KnownMs : Math.Min(First.FireTimeMs - 1, clockMs);
+    /// <param name="nowMs">See <see cref="ScheduleHistory.OpenAfterMs"/>.</param>
+    public readonly long ArmedAfterMs(long nowMs) =>
+        First.Seq == 0 || MovesOccurrences ? KnownMs : Math.Min(First.FireTimeMs - 1, nowMs);
 
-    public readonly bool NeedsOccurrences => !IsPaused && !IsExhausted && CanArm && (!IsBackfill || Waiting == 0);
+    public readonly bool NeedsOccurrences =>
+        (!IsPaused || IsSettling) && !IsExhausted && CanArm && (!IsBackfill || Waiting == 0);
 
     public void SetRules(in SchedulePolicy rules)
     {
@@ -126,7 +138,7 @@ internal struct ScheduleRow : IRow
         RunsLeft = rules.RunsMax;
         PauseAfterFailures = (short)rules.PauseAfterFailures;
         CatchesUp = rules.CatchesUp;
-        HasFixedDelay = rules.HasFixedDelay;
+        FixedDelayMs = rules.FixedDelayMs;
         HasCalendar = rules.Calendar is not null;
         MovesOccurrences = rules.MovesOccurrences;
     }
@@ -159,10 +171,11 @@ internal struct ScheduleRow : IRow
         fields.Pass(ref IsPaused);
         fields.Pass(ref CatchesUp);
         fields.Pass(ref IsBackfill);
-        fields.Pass(ref HasFixedDelay);
+        fields.Pass(ref FixedDelayMs);
         fields.Pass(ref HasCalendar);
         fields.Pass(ref MovesOccurrences);
         fields.Pass(ref IsHalfDeleted);
+        fields.Pass(ref IsSettling);
         fields.Pass(ref IsExhausted);
         fields.Pass(ref HasStartedAll);
         fields.Pass(ref ListedWith);
@@ -220,6 +233,12 @@ internal struct OccurrenceHistory : IRow
     public long MissedDueMs;
 
     /// <summary>
+    /// The latest fire time of any occurrence that has fired or has an outcome. It is in the future if a calendar or an
+    /// external job made the occurrence due early.
+    /// </summary>
+    public long ProcessedMs;
+
+    /// <summary>
     /// The number of history rows written, less a multiple of <see cref="LinesMax"/> once the rows are all in use. The
     /// rows form a ring buffer, in which a new row overwrites the oldest.
     /// </summary>
@@ -272,6 +291,7 @@ internal struct OccurrenceHistory : IRow
         fields.Pass(ref AwaitedMs);
         fields.Pass(ref AfterAwaitedMs);
         fields.Pass(ref MissedDueMs);
+        fields.Pass(ref ProcessedMs);
         fields.Pass(ref CameInEra);
         fields.Pass(ref CameFromMs);
         fields.Pass(ref CameToMs);

@@ -89,6 +89,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     {
         if (schedule == 0)
         {
+            schedules.Orphans.Remove(seq);
             return;
         }
 
@@ -126,6 +127,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     {
         if (!schedules.TryGetSlot(end.Schedule, out var slot))
         {
+            batches.OfRun(end.Seq)?.Run.StartedMs = entry.ClockMs - end.RunMs;
             return;
         }
 
@@ -150,6 +152,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     {
         while (batches.TryTakeFinishedRun(out var batch))
         {
+            schedules.Orphans.Remove(batch.Number);
             NoteEnd(batch);
         }
     }
@@ -171,6 +174,39 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         }
 
         RemoveRun(ref schedules[slot], run);
+        schedules.Orphans.Add(schedules[slot].Name, run);
+    }
+
+    /// <summary>Lists a requeued run as an orphan if its schedule was deleted and no other has that name.</summary>
+    public void NoteIfOrphan(in JobRecord job)
+    {
+        if (job.Occurrence is { } occurrence && OwnerOf(in job) == 0)
+        {
+            schedules.Orphans.Add(JobIds.KeyNumberOf(entry.HashKey, job.Namespace, occurrence.Name.Span), job.Seq);
+        }
+    }
+
+    /// <summary>Makes the orphans of a schedule's name its live runs. They count toward no day's stats.</summary>
+    public void AdoptOrphans(int slot)
+    {
+        var schedule = schedules.Peek(slot).Seq;
+        foreach (var run in schedules.Orphans.Of(schedules.Peek(slot).Name))
+        {
+            entry.Spend(1);
+            var batch = batches.OfRun(run);
+            batch?.Run.Day = 0;
+            if (runs.TryGetSide(run, out var side))
+            {
+                runs.Sides[side].Schedule = schedule;
+                runs.Sides[side].Terms = runs.Sides.Peek(side).Terms with { Day = 0 };
+            }
+            else
+            {
+                (batch!.Run.IsCounted, batch.Run.Schedule) = (true, schedule);
+            }
+
+            AddRun(schedule, run);
+        }
     }
 
     /// <summary>Lists the live runs of a schedule, oldest first.</summary>
@@ -208,22 +244,23 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         _ => 0,
     };
 
-    /// <summary>
-    /// The due time of the next occurrence that the given run could block by still being live; long.MaxValue if there
-    /// is none.
-    /// </summary>
-    public long NextSkippedMs(long run)
+    /// <summary>Whether a retry of a run would start no earlier than the schedule's next run is due.</summary>
+    /// <param name="run">The run.</param>
+    /// <param name="failedMs">When its attempt failed.</param>
+    /// <param name="waitMs">How long it would wait for the retry.</param>
+    public bool IsOvertaken(long run, long failedMs, long waitMs)
     {
         var schedule = runs.ScheduleOf(run);
         if (schedule == 0 || !schedules.TryGetSlot(schedule, out var slot))
         {
-            return long.MaxValue;
+            return false;
         }
 
         ref readonly var row = ref schedules.Peek(slot);
-        return row.Overlap == ScheduleOverlap.AllowAll || row.IsBackfill || row.First.Seq == 0
-            ? long.MaxValue
-            : row.First.DueMs;
+        return row.HasFixedDelay
+            ? waitMs >= row.FixedDelayMs
+            : row is { Overlap: not ScheduleOverlap.AllowAll, IsBackfill: false, Armed: > 0 }
+                && failedMs + waitMs >= row.First.DueMs;
     }
 
     private void NoteEnd(BatchState batch)
@@ -266,6 +303,8 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         Invariant.Holds(isKnown);
         ref var row = ref schedules[slot];
         Invariant.Holds(seq > 0);
+        schedules.Orphans.Remove(seq);
+
         // A run that is requeued manually may be older than the others.
         var isOldest = row.OldestRun == 0 || seq < row.OldestRun;
         var younger = isOldest ? row.OldestRun : seq;

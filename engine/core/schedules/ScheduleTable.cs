@@ -40,6 +40,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     public UnplannedSchedules Unplanned { get; }
     public FiredRanges FiredRanges { get; }
     public CalendarTable Calendars { get; } = new();
+    public OrphanRuns Orphans { get; } = new();
 
     /// <summary>The log of changes that can be undone. Changes to backfills are not logged.</summary>
     public ChangeLog Changes { get; }
@@ -121,6 +122,11 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     {
         ref var row = ref _rows[slot];
         Disarm(slot);
+        if (row is { IsPaused: false, IsBackfill: false })
+        {
+            MarkPauseStart(ref row);
+        }
+
         row.IsPaused = true;
         History.StopExpectingSuccess(in row);
         Unplanned.Update(ref row);
@@ -171,7 +177,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
 
         // Replan from the current time, because a new definition may fire before the armed occurrence.
-        row.KnownMs = row.ArmedAfterMs(_entry.ClockMs);
+        row.KnownMs = row.ArmedAfterMs(History.OpenAfterMs(in row));
 
         // The schedule's last occurrence may be among the armed ones.
         row.IsExhausted = false;
@@ -189,11 +195,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     {
         ref var row = ref _rows[slot];
         Disarm(slot);
-        while (Waiting.TryTake(ref row, out var waiting))
-        {
-            Waiting.Drop(ref row, in waiting, ScheduleOutcome.DroppedBuffer);
-        }
-
+        Waiting.DropAll(ref row, ScheduleOutcome.DroppedBuffer);
         row.IsExhausted = row.HasStartedAll = true;
     }
 
@@ -218,9 +220,9 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         row.KnownMs = Math.Min(row.KnownMs, _entry.ClockMs);
         row.PausedUntilMs = Math.Min(row.PausedUntilMs, _entry.ClockMs);
         row.IsExhausted = row.HasStartedAll;
-        if (row.MovesOccurrences && Calendars[row.Seq].MovedAfterMs > _entry.ClockMs)
+        if (row.MovesOccurrences)
         {
-            Calendars[row.Seq] = Calendars[row.Seq] with { MovedAfterMs = _entry.ClockMs };
+            Calendars[row.Seq] = Calendars[row.Seq].Rewind(_entry.ClockMs);
         }
 
         History.Rewind(in row, era, cameToMs, FiredRanges);
@@ -245,6 +247,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         Waiting.SerializeFields(ref fields);
         FiredRanges.SerializeFields(ref fields);
         Calendars.SerializeFields(ref fields);
+        Orphans.SerializeFields(ref fields);
         fields.PassMany(
             _notes,
             new(0, ""),
@@ -277,6 +280,20 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
 
         Unplanned.Restore(in row);
+    }
+
+    // A definition that is put during the pause applies from the start of the pause, and not earlier.
+    private void MarkPauseStart(ref ScheduleRow row)
+    {
+        if (row.IsExhausted || row.HasFixedDelay)
+        {
+            row.KnownMs = Math.Max(row.KnownMs, _entry.ClockMs);
+        }
+
+        if (row.MovesOccurrences)
+        {
+            Calendars[row.Seq] = Calendars[row.Seq] with { SplitMs = _entry.ClockMs };
+        }
     }
 
     private void Forget(in ArmedOccurrence armed)

@@ -61,6 +61,15 @@ internal sealed class WaitingOccurrences(
         outcomes.AddDropped(ref row, outcome, in occurrence);
     }
 
+    /// <summary>Drops the waiting occurrences that were due by the given time.</summary>
+    public void DropAll(ref ScheduleRow row, ScheduleOutcome outcome, long dueMs = long.MaxValue)
+    {
+        while (TryTake(ref row, out var waiting, dueMs))
+        {
+            Drop(ref row, in waiting, outcome);
+        }
+    }
+
     /// <summary>Sets the timers again after a clock rewind, because the due times may now be in the future.</summary>
     public void SetTimers(in ScheduleRow row)
     {
@@ -84,7 +93,8 @@ internal sealed class WaitingOccurrences(
         }
 
         var passed = fired.Of(row.Seq, entry.ClockMs);
-        foreach (var waiting in Of(in row).Where(waiting => waiting.FireTimeMs > entry.ClockMs).ToArray())
+        var afterMs = Math.Max(entry.ClockMs, outcomes.Of(in row).ProcessedMs);
+        foreach (var waiting in Of(in row).Where(waiting => waiting.FireTimeMs > afterMs).ToArray())
         {
             if (!Array.Exists(passed, range => range.Contains(waiting.FireTimeMs)))
             {

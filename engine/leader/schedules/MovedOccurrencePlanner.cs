@@ -20,6 +20,9 @@ internal sealed class MovedOccurrencePlanner(
     private readonly List<List<long>> _groups = [];
     private long? _unreadMs;
 
+    // The last unmoved time that this plan may cover.
+    private long _untilMs = Limits.DueMsMax;
+
     public long EarlyMs => schedule.EarlyMs;
 
     public ScheduleStep? Plan()
@@ -30,11 +33,20 @@ internal sealed class MovedOccurrencePlanner(
             ReplacesMs = needed.ReplacesMs,
             Calendar = new CalendarPlan(needed.Calendar!.Revision),
         };
+        var isSplit = _unreadMs <= needed.SplitMs;
+        _untilMs = isSplit ? needed.SplitMs!.Value : _untilMs;
+        if (needed.IsPaused && !isSplit)
+        {
+            return step;
+        }
+
         if (needed.MovedAfterMs is { } definedMs && CountUpTo(definedMs) is > 0 and var before)
         {
-            // If the calendar has changed since the put, that change may have moved them, so they get an outcome.
+            // They have no outcome if they precede the schedule, unless a calendar change may have moved them there.
             var skipped = RangeOf(_groups.Take(before).SelectMany(static group => group));
-            var outcome = needed.Calendar.ChangedMs > definedMs ? ScheduleOutcome.SkippedMisfire : ScheduleOutcome.None;
+            var outcome = needed.HasFirstTimes && needed.Calendar.ChangedMs <= definedMs
+                ? ScheduleOutcome.None
+                : ScheduleOutcome.SkippedMisfire;
             if (outcome != ScheduleOutcome.None || skipped.LastMs <= nowMs)
             {
                 return step with { Skipped = skipped, Calendar = step.Calendar with { SkippedAs = outcome } };
@@ -47,11 +59,22 @@ internal sealed class MovedOccurrencePlanner(
 
         if (!TryRead(0))
         {
-            return step with { IsLast = true };
+            return step with { IsLast = !isSplit };
+        }
+
+        if (needed.IsPaused)
+        {
+            return step with
+            {
+                Skipped = RangeOf(_groups.Take(CountUpTo(long.MaxValue)).SelectMany(static group => group)),
+                Calendar = step.Calendar with { SkippedAs = ScheduleOutcome.SkippedPaused },
+            };
         }
 
         var planner = new OccurrencePlanner(this, rules, epochUnixMs, nowMs);
-        return planner.Plan(needed with { AfterMs = _times[0] - 1 }) is { } moved ? Translate(step, moved) : null;
+        return planner.Plan(needed with { AfterMs = _times[0] - 1 }) is { } moved
+            ? Translate(step, moved with { IsLast = moved.IsLast && !isSplit })
+            : null;
     }
 
     public bool TryNext(long afterMs, out long fireTimeMs) => TryGet(CountUpTo(afterMs - epochUnixMs), out fireTimeMs);
@@ -138,7 +161,7 @@ internal sealed class MovedOccurrencePlanner(
     private long MovedOf(long ms) => schedule.MovedTo(ms + epochUnixMs) - epochUnixMs;
 
     private long? UnmovedAfter(long ms) =>
-        schedule.TryNext(ms + epochUnixMs, out var unixMs) && unixMs - epochUnixMs <= Limits.DueMsMax
+        schedule.TryNext(ms + epochUnixMs, out var unixMs) && unixMs - epochUnixMs <= _untilMs
             ? unixMs - epochUnixMs
             : null;
 }

@@ -83,9 +83,6 @@ internal sealed record ScheduleDefined(long Schedule, long PeriodMs, long AfterM
 internal sealed record ScheduleSeen(long Schedule, long Revision, long DelayMs, long[] Live) : Fact
 {
     public bool IsPaused { get; init; }
-
-    /// <summary>True if occurrences of an earlier definition are waiting for capacity.</summary>
-    public bool HasWaiting { get; init; }
 }
 
 /// <summary>A new entry in a schedule's occurrence history.</summary>

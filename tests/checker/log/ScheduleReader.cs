@@ -71,7 +71,6 @@ internal sealed class ScheduleReader
                 schedule.Seq, schedule.Revision, _delays[schedule.Seq], [.. schedule.Running.Keys])
             {
                 IsPaused = schedule.IsPaused,
-                HasWaiting = schedule.Waiting.Count > 0,
             };
         }
 

@@ -68,7 +68,7 @@ internal sealed class FixedDelayRules(Counts counts)
         Rule.Hold("P16", isAlone, $"Runs {string.Join(", ", seen.Live)} of schedule {seen.Schedule} overlap.");
         foreach (var ended in entry.Facts.OfType<OccurrencesEnded>())
         {
-            if (ended.Schedule == seen.Schedule && ended.Line.Run != 0 && !before.HasWaiting)
+            if (ended.Schedule == seen.Schedule && ended.Line.Run != 0)
             {
                 var isEarly = before.Live.Length > 0 || ended.Line.FirstMs < schedule.FinishedMs + seen.DelayMs;
                 Rule.Hold(

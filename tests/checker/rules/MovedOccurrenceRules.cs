@@ -33,8 +33,7 @@ internal sealed class MovedOccurrenceRules(Counts counts)
         {
             if (fact is ScheduleDefined { MovesOccurrences: true } defined)
             {
-                _schedules.TryAdd(defined.Schedule, new ScheduleFacts());
-                _schedules[defined.Schedule].PutsMs.Add(entry.LatestMs);
+                _schedules.TryAdd(defined.Schedule, new ScheduleFacts(entry.LatestMs));
             }
             else if (fact is OccurrencesEnded ended && _schedules.TryGetValue(ended.Schedule, out var schedule))
             {
@@ -59,20 +58,19 @@ internal sealed class MovedOccurrenceRules(Counts counts)
         counts.MergedOccurrences += line.Outcome == ScheduleOutcome.Merged ? line.Count : 0;
     }
 
-    // An occurrence near a put may have been moved to before it, and then does not exist.
+    // An occurrence that is moved to before the schedule's creation does not exist.
     private static void Check(ScheduleFacts schedule, ScheduleGone gone)
     {
-        for (var ms = schedule.PutsMs[0] / DayMs * DayMs; ms <= gone.KnownMs; ms += DayMs)
+        for (var ms = ((schedule.CreatedMs + MoveMsMax) / DayMs * DayMs) + DayMs; ms <= gone.KnownMs; ms += DayMs)
         {
-            var isKnown = schedule.Ended.Contains(ms) || gone.Waiting.Contains(ms) || schedule.IsRewound(ms)
-                || schedule.PutsMs.Exists(putMs => Math.Abs(ms - putMs) <= MoveMsMax);
+            var isKnown = schedule.Ended.Contains(ms) || gone.Waiting.Contains(ms) || schedule.IsRewound(ms);
             Rule.Hold("P17", isKnown, $"Occurrence {ms} of schedule {gone.Schedule} has no outcome.");
         }
     }
 
-    private sealed class ScheduleFacts
+    private sealed class ScheduleFacts(long createdMs)
     {
-        public List<long> PutsMs { get; } = [];
+        public long CreatedMs => createdMs;
 
         public HashSet<long> Ended { get; } = [];
 

@@ -146,9 +146,8 @@ internal sealed class ReturnTransitions(ModelState state)
         (run.Policy.MaxAttempts, run.Policy.BackoffMs, run.Policy.MaxAgeMs) == (Limits.MaxAttemptsDefault, 0, 0)
         && run.Policy.Delays.IsEmpty
         && !run.HasLeftSchedule
-        && run.Owner is { IsGone: false, Armed: [var next, ..], Spec.BackfillAfterMs: null } schedule
-        && schedule.Spec.Rules.Overlap != ScheduleOverlap.AllowAll
-        && state.ClockMs + waitMs >= next.DueMs;
+        && run.Owner is { IsGone: false } schedule
+        && state.ClockMs + waitMs >= schedule.NextRunMs(state.ClockMs);
 
     private bool IsTooOld(ModelRun run, long waitMs) =>
         run.Policy.MaxAgeMs > 0 && state.ClockMs + waitMs > run.FirstDueMs + run.Policy.MaxAgeMs;

@@ -103,6 +103,8 @@ internal sealed class RewindRules(ModelState state)
         schedule.PausedUntilMs = Math.Min(schedule.PausedUntilMs, state.ClockMs);
         schedule.MissedDueMs = Math.Min(schedule.MissedDueMs, state.ClockMs);
         schedule.MovedAfterMs = schedule.MovedAfterMs > state.ClockMs ? state.ClockMs : schedule.MovedAfterMs;
+        schedule.SplitMs = schedule.SplitMs > state.ClockMs ? state.ClockMs : schedule.SplitMs;
+        schedule.ProcessedMs = Math.Min(schedule.ProcessedMs, state.ClockMs);
         schedule.FinishedMs = Math.Min(schedule.FinishedMs, state.ClockMs);
         schedule.IsExhausted = schedule.HasStartedAll;
         schedule.AwaitedMs = schedule.AwaitedMs > state.ClockMs ? null : schedule.AwaitedMs;

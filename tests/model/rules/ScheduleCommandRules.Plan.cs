@@ -31,7 +31,8 @@ internal sealed partial class ScheduleCommandRules
 
         var goesOn = step.ReplacesMs is { } replacedMs
             ? schedule.Armed.Count > 0 && schedule.Armed[0].FireTimeMs == replacedMs && step.AfterMs < replacedMs
-            : step.AfterMs == schedule.KnownMs && schedule.NeedsOccurrences;
+            : step.AfterMs == schedule.KnownMs && schedule.NeedsOccurrences
+                && !(schedule.IsPaused && step.Occurrences.Length > 0);
         var calendar = state.Namespaces[schedule.Namespace].Calendars
             .GetValueOrDefault(schedule.Spec.Rules.Calendar ?? "").Revision;
         if (step.Revision != schedule.Revision || zones != state.Zones.Count
@@ -96,6 +97,9 @@ internal sealed partial class ScheduleCommandRules
     {
         if (step.Skipped is not { } skipped)
         {
+            // During a pause, an empty step reports that nothing is left from before the pause.
+            schedule.KnownMs = schedule.IsPaused ? Math.Max(schedule.KnownMs, schedule.SplitMs ?? 0) : schedule.KnownMs;
+            schedule.IsSettling = false;
             return;
         }
 
@@ -108,6 +112,7 @@ internal sealed partial class ScheduleCommandRules
             return;
         }
 
+        schedule.ProcessedMs = Math.Max(schedule.ProcessedMs, skipped.LastMs);
         schedule.WriteDown(outcome, skipped.FirstMs, skipped.LastMs, skipped.Count, skipped.IsAtLeast, run: 0);
         if (outcome == ScheduleOutcome.SkippedMisfire)
         {

@@ -185,13 +185,15 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             return space.WhyNoQueue;
         }
 
-        if (known is not null && !TrySettle(known))
+        var keepsTimes = known is { Moves: true } && spec.Rules.MovesOccurrences
+            && known.Spec.Rules.TimesHash == spec.Rules.TimesHash;
+        if (known is not null && !(TrySettle(known) && (keepsTimes || TrySettlePostponed(known))))
         {
             return ResultCode.NotSettled;
         }
 
         var (revision, hasMoved) = (++state.LastSeq, known is { Moves: true });
-        var movedAfterMs = known is { IsPaused: true } ? known.MovedAfterMs : state.ClockMs;
+        var (isNew, wasPaused) = (known is null, known is { IsPaused: true });
         if (known is null)
         {
             known = new ModelSchedule(space.Name, Text(spec.Name), revision)
@@ -206,10 +208,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         else
         {
             ScheduleTransitions.Disarm(known, state.ClockMs);
-            known.KnownMs = known.IsPaused || known.IsBackfill || (hasMoved && spec.Rules.MovesOccurrences)
-                ? known.KnownMs
-                : hasMoved ? Math.Max(known.KnownMs, state.ClockMs) : known.CameToMs(state);
-            known.KnownMs = hasMoved && spec.Rules.HasFixedDelay ? state.ClockMs : known.KnownMs;
+            known.KnownMs = keepsTimes || known.IsBackfill ? known.KnownMs : StartOfNewTimes(known, spec.Rules);
         }
 
         if (!known.IsBackfill)
@@ -221,15 +220,41 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         known.Spec = spec with { BackfillAfterMs = known.Spec.BackfillAfterMs };
         Point(known, queue);
         known.Revision = revision;
-        known.RunsLeft = spec.Rules.RunsMax;
+        if (!keepsTimes)
+        {
+            known.MovedAfterMs = known is { Moves: true, IsBackfill: false } && !wasPaused ? state.ClockMs : null;
+            (known.HasFirstTimes, known.SplitMs) = (known.Moves && isNew, null);
+        }
+
+        Restart(known, hasMoved, records);
+        Adopt(known);
+        return ResultCode.Done;
+    }
+
+    private long StartOfNewTimes(ModelSchedule schedule, SchedulePolicy rules) => (schedule, rules) switch
+    {
+        ({ IsPaused: false }, { HasFixedDelay: true }) => state.ClockMs,
+        ({ IsPaused: true }, { HasFixedDelay: true }) => Math.Min(schedule.KnownMs, state.ClockMs),
+        ({ IsPaused: false }, _) => Math.Max(state.ClockMs, schedule.ProcessedMs),
+        _ => Math.Max(schedule.KnownMs, schedule.ProcessedMs),
+    };
+
+    // Resets what belonged to the old definition.
+    private void Restart(ModelSchedule known, bool hasMoved, RecordRules records)
+    {
+        known.RunsLeft = known.Spec.Rules.RunsMax;
         known.Failures = 0;
-        known.IsExhausted = known.HasStartedAll = false;
-        known.MovedAfterMs = known is { Moves: true, IsBackfill: false } ? movedAfterMs : null;
+        known.IsExhausted = known.HasStartedAll = known.IsSettling = false;
         if (!hasMoved)
         {
             known.Came = default;
             known.Passed.Clear();
             known.ForgetWaitingThatComeAgain(state.ClockMs);
+        }
+
+        if (known.HasFixedDelay)
+        {
+            ScheduleTransitions.DropWaiting(known, long.MaxValue, ScheduleOutcome.DroppedBuffer);
         }
 
         known.DefinedAfterMs = known.KnownMs;
@@ -238,8 +263,47 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         {
             known.Waiting[i] = WithNewJob(known, known.Waiting[i], records);
         }
+    }
 
-        return ResultCode.Done;
+    private void Adopt(ModelSchedule schedule)
+    {
+        foreach (var run in state.Orphans.Where(run => IsNamesake(run.Schedule!)).ToList())
+        {
+            state.Orphans.Remove(run);
+            (run.Owner, run.HasLeftSchedule, run.HasEndedForSchedule, run.Day) = (schedule, false, false, 0);
+            schedule.Running[run.Seq] = run;
+        }
+
+        bool IsNamesake(ModelSchedule other) => (other.Namespace, other.Name) == (schedule.Namespace, schedule.Name);
+    }
+
+    // Every occurrence whose fire time has passed must have fired or have an outcome before the fire times change.
+    private bool TrySettlePostponed(ModelSchedule schedule)
+    {
+        if (!schedule.Moves || schedule.IsBackfill)
+        {
+            return true;
+        }
+
+        if (schedule.IsPaused)
+        {
+            schedule.IsSettling = schedule.KnownMs < schedule.SplitMs && !schedule.IsExhausted;
+            return !schedule.IsSettling;
+        }
+
+        var times = schedule.Armed.FirstOrDefault()?.FireTimes ?? [];
+        var passed = times.Count(ms => ms <= state.ClockMs);
+        if (passed == times.Length)
+        {
+            _moves.FireArmed(schedule, long.MinValue, state.ClockMs);
+        }
+        else if (passed > 0)
+        {
+            schedule.SplitMs = state.ClockMs;
+            ScheduleTransitions.Disarm(schedule, state.ClockMs);
+        }
+
+        return passed == 0 || schedule.IsExhausted;
     }
 
     // Recreates the run of a waiting occurrence, so that it uses the schedule's new job definition.
@@ -297,7 +361,10 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
                     ScheduleTransitions.DropWaiting(schedule, state.ClockMs, ScheduleOutcome.SkippedPaused);
                 }
 
-                schedule.IsPaused = schedule.IsPausedByDelete = false;
+                schedule.IsPaused = schedule.IsPausedByDelete = schedule.IsSettling = false;
+                schedule.SplitMs = null;
+                schedule.KnownMs =
+                    schedule.HasFixedDelay ? Math.Max(schedule.KnownMs + 1, state.ClockMs) : schedule.KnownMs;
                 schedule.Note = "";
                 schedule.Failures = 0;
                 state.WriteDown(schedule, ended: 0);
@@ -358,8 +425,9 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
                 _moves.Stop(run, isForced: false);
             }
 
-            if (run.Schedule!.Running.Remove(run.Seq))
+            if (run.Owner!.Running.Remove(run.Seq))
             {
+                state.Orphans.Add(run);
                 run.HasLeftSchedule = true;
             }
         }

@@ -52,6 +52,7 @@ internal sealed class ScheduleTransitions(ModelState state)
     {
         schedule.Await(schedule.Moves ? occurrence.DueMs : occurrence.FireTimeMs);
         schedule.Days.Begin(occurrence.Day);
+        schedule.ProcessedMs = Math.Max(schedule.ProcessedMs, occurrence.FireTimes.Max());
         schedule.Came = schedule.Came.Era == state.Era
             ? schedule.Came with { ToMs = occurrence.FireTimeMs }
             : (state.Era, occurrence.FireTimeMs, occurrence.FireTimeMs, schedule.Came.FromMs, schedule.Came.ToMs);
@@ -142,6 +143,14 @@ internal sealed class ScheduleTransitions(ModelState state)
     public static void Pause(ModelSchedule schedule, long nowMs)
     {
         Disarm(schedule, nowMs);
+        if (schedule is { IsPaused: false, IsBackfill: false })
+        {
+            // Without upcoming fire times, nothing is open before the pause.
+            var isIdle = schedule.IsExhausted || schedule.HasFixedDelay;
+            schedule.KnownMs = isIdle ? Math.Max(schedule.KnownMs, nowMs) : schedule.KnownMs;
+            schedule.SplitMs = schedule.Moves ? nowMs : null;
+        }
+
         schedule.IsPaused = true;
         schedule.AwaitedMs = null;
     }
@@ -150,8 +159,9 @@ internal sealed class ScheduleTransitions(ModelState state)
     public static void Disarm(ModelSchedule schedule, long nowMs)
     {
         schedule.IsExhausted &= schedule.Armed.Count == 0;
+        var openAfterMs = schedule.HasFixedDelay ? nowMs : Math.Max(nowMs, schedule.ProcessedMs);
         schedule.KnownMs = schedule.Armed.Count > 0 && !schedule.Moves
-            ? Math.Min(schedule.Armed[0].FireTimeMs - 1, nowMs)
+            ? Math.Min(schedule.Armed[0].FireTimeMs - 1, openAfterMs)
             : schedule.KnownMs;
         schedule.Armed.Clear();
     }

@@ -139,7 +139,8 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
 
     public long MisfireThresholdMs => Spec.Rules.MisfireThresholdMs == 0 ? 60_000 : Spec.Rules.MisfireThresholdMs;
 
-    public bool NeedsOccurrences => !IsPaused && !IsExhausted && CanArm && (!IsBackfill || Waiting.Count == 0);
+    public bool NeedsOccurrences =>
+        (!IsPaused || IsSettling) && !IsExhausted && CanArm && (!IsBackfill || Waiting.Count == 0);
 
     public bool HasFixedDelay => Spec.Rules.HasFixedDelay;
 
@@ -152,13 +153,25 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     /// <summary>Occurrences that are moved to this time or earlier precede the definition.</summary>
     public long? MovedAfterMs { get; set; }
 
+    /// <summary>True if no put has changed the moved fire times with which the schedule was created.</summary>
+    public bool HasFirstTimes { get; set; }
+
+    /// <summary>The occurrences up to this time belong to the fire times that a put is about to replace.</summary>
+    public long? SplitMs { get; set; }
+
+    /// <summary>True if a put during a pause waits for the outcomes of the occurrences up to SplitMs.</summary>
+    public bool IsSettling { get; set; }
+
+    /// <summary>The latest fire time that has fired or has an outcome. No put or pause reopens it.</summary>
+    public long ProcessedMs { get; set; }
+
     public bool CanArm =>
         HasFixedDelay ? Armed.Count + Running.Count + Waiting.Count == 0 : Armed.Count < (Moves ? 1 : 2);
 
     public void NoteFinish(long nowMs)
     {
         FinishedMs = nowMs;
-        KnownMs = HasFixedDelay ? Math.Max(KnownMs + 1, nowMs) : KnownMs;
+        KnownMs = HasFixedDelay && !IsPaused ? Math.Max(KnownMs + 1, nowMs) : KnownMs;
     }
 
     /// <summary>
@@ -185,7 +198,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     /// After a clock rewind, removes waiting occurrences that are now in the future and will fire again.
     /// </summary>
     public void ForgetWaitingThatComeAgain(long nowMs) => Waiting.RemoveAll(occurrence => !IsBackfill
-        && occurrence.FireTimeMs > nowMs
+        && occurrence.FireTimeMs > Math.Max(nowMs, ProcessedMs)
         && !Passed.Exists(range => range.FromMs <= occurrence.FireTimeMs && occurrence.FireTimeMs <= range.ToMs));
 
     public void WriteDown(ScheduleOutcome outcome, long firstMs, long lastMs, int count, bool isAtLeast, long run)
@@ -233,12 +246,11 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
         }
     }
 
-    /// <summary>
-    /// Returns the time up to which the schedule has fired: the current time, or the last fire time if an occurrence
-    /// fired ahead of the clock.
-    /// </summary>
-    public long CameToMs(ModelState state) =>
-        Came.Era == state.Era ? Math.Max(state.ClockMs, Came.ToMs) : state.ClockMs;
+    /// <summary>When the next run that a failing run could block is due, if that run ends now; null for never.</summary>
+    public long? NextRunMs(long nowMs) =>
+        HasFixedDelay ? nowMs + Spec.Rules.FixedDelayMs
+        : IsBackfill || Spec.Rules.Overlap == ScheduleOverlap.AllowAll ? null
+        : Armed.FirstOrDefault()?.DueMs;
 
     public override string ToString() =>
         $"schedule {Name} ({Seq}, revision {Revision}, known {KnownMs}, armed {string.Join(" ", Armed)}, "
@@ -253,6 +265,9 @@ internal sealed record ModelOccurrence(long FireTimeMs, long DueMs, ModelRun Run
 
     /// <summary>The other occurrences that were moved to the same time.</summary>
     public SkippedOccurrences Merged { get; init; }
+
+    /// <summary>The first and last fire time of this occurrence and those merged into it, and its own.</summary>
+    public long[] FireTimes => Merged.Count > 0 ? [Merged.FirstMs, Merged.LastMs, FireTimeMs] : [FireTimeMs];
 
     public override string ToString() => $"{FireTimeMs}@{DueMs}";
 }

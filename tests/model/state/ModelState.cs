@@ -486,7 +486,7 @@ internal sealed partial class ModelState
     // and its count of consecutive dead runs, which can pause the schedule.
     private void Follow(ModelRun run)
     {
-        if (run.Owner is not { IsGone: false } schedule)
+        if (UpdateOwner(run) is not { } schedule)
         {
             return;
         }

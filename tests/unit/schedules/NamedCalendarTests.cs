@@ -5,6 +5,7 @@ using Sched.Engine;
 using Sched.Leader;
 using Sched.Server.Schedules;
 using Sched.Tests.Engine;
+using Sched.Tests.Model;
 using Xunit;
 
 namespace Sched.Tests.Schedules;
@@ -27,6 +28,7 @@ public sealed class NamedCalendarTests : IDisposable
     private readonly long _epochMs = ModelCheckedEngine.Genesis.EpochUnixMs;
     private readonly List<(OccurrenceEntry Line, DateTime At)> _outcomes = [];
     private long _nowMs;
+    private ulong _puts;
 
     public NamedCalendarTests()
     {
@@ -39,6 +41,8 @@ public sealed class NamedCalendarTests : IDisposable
         .. _outcomes.Where(static outcome => outcome.Line.Run != 0)
             .Select(outcome => (Text(LocalOf(outcome.Line.FirstMs)), Text(outcome.At))),
     ];
+
+    private ModelSchedule Schedule => _engine.State.Schedules[("default", "s")];
 
     public void Dispose() => _engine.Dispose();
 
@@ -153,6 +157,88 @@ public sealed class NamedCalendarTests : IDisposable
         Assert.True(CountOf(ScheduleOutcome.Merged) > 0 && CountOf(ScheduleOutcome.FiredLate) > 0);
     }
 
+    [Theory]
+    [InlineData("0 9 2 1 *", null)]
+    [InlineData("0 9 2 1 *", V1.NonBusinessDayPolicy.Previous)]
+    [InlineData("0 9 1 6 *", V1.NonBusinessDayPolicy.Next)]
+    public void A_postponed_occurrence_runs_at_its_moved_time_after_a_put_of_other_times(
+        string cron, V1.NonBusinessDayPolicy? policy)
+    {
+        PutCalendar();
+        PutSchedule("0 9 2 1 *", V1.NonBusinessDayPolicy.Next);
+        RunUntil("2027-01-03 12:00");
+
+        PutSchedule(cron, policy);
+        RunUntil("2027-02-01 00:00");
+
+        Assert.Equal([("2027-01-02 09:00", "2027-01-04 09:00")], Runs);
+        Assert.Single(_outcomes);
+    }
+
+    [Theory]
+    [InlineData("0 9 * * *", new[] { "2027-01-04 09:00" }, 2)]
+    [InlineData("0 10 * * *", new[] { "2027-01-04 09:00", "2027-01-04 10:00" }, 1)]
+    public void A_put_splits_merged_occurrences_only_if_it_changes_the_times(string cron, string[] runs, int merged)
+    {
+        _nowMs = MsOf("2027-01-02 00:00");
+        PutCalendar();
+        PutSchedule("0 9 * * *", V1.NonBusinessDayPolicy.Next);
+        RunUntil("2027-01-03 12:00");
+
+        PutSchedule(cron, V1.NonBusinessDayPolicy.Next);
+        RunUntil("2027-01-05 00:00");
+
+        Assert.Equal(runs, Runs.Select(static run => run.At));
+        Assert.Equal(merged, CountOf(ScheduleOutcome.Merged));
+    }
+
+    [Fact]
+    public void A_put_during_a_pause_skips_the_postponed_occurrence_and_applies_from_the_pause()
+    {
+        PutCalendar();
+        PutSchedule("0 9 2 1 *", V1.NonBusinessDayPolicy.Next);
+        RunUntil("2027-01-03 12:00");
+        Change(ScheduleChange.Pause);
+        RunUntil("2027-01-03 14:30");
+
+        PutSchedule("0 * * * *", policy: null);
+        Change(ScheduleChange.Resume);
+        RunUntil("2027-01-03 14:45");
+
+        Assert.All(_outcomes, static each => Assert.Equal(ScheduleOutcome.SkippedPaused, each.Line.Outcome));
+        Assert.Equal(
+            [("2027-01-02 09:00", 1), ("2027-01-03 13:00", 2)],
+            _outcomes.Select(each => (Text(LocalOf(each.Line.FirstMs)), each.Line.Count)));
+    }
+
+    [Fact]
+    public void Each_occurrence_has_one_outcome_across_puts_and_pauses()
+    {
+        var random = new Random(7);
+        V1.NonBusinessDayPolicy?[] policies = [null, V1.NonBusinessDayPolicy.Next, V1.NonBusinessDayPolicy.Previous];
+        PutCalendar(Holidays);
+        PutSchedule("0 9 * * *", policy: null);
+        for (var change = 0; change < 600; change++)
+        {
+            RunUntil(Text(LocalOf(_nowMs).AddHours(random.Next(2, 30))));
+            if (random.Next(3) == 0)
+            {
+                Change(Schedule.IsPaused ? ScheduleChange.Resume : ScheduleChange.Pause);
+            }
+            else
+            {
+                PutSchedule("0 9 * * *", policies[random.Next(policies.Length)]);
+            }
+        }
+
+        Change(ScheduleChange.Resume);
+        RunUntil(Text(LocalOf(_nowMs).AddDays(7)));
+        var days = _outcomes.SelectMany(outcome => Enumerable.Range(0, outcome.Line.Count)
+            .Select(day => LocalOf(outcome.Line.FirstMs).Date.AddDays(day))).Order().ToArray();
+        Assert.Equal(days.Select(static (_, day) => new DateTime(2027, 1, 1).AddDays(day)), days);
+        Assert.InRange((days[^1] - LocalOf(_nowMs)).TotalDays, -5, 5);
+    }
+
     [Fact]
     public void A_put_that_expects_another_revision_is_rejected_unless_it_is_a_retry()
     {
@@ -225,20 +311,23 @@ public sealed class NamedCalendarTests : IDisposable
     private void PutCalendar(params string[] dates) =>
         Apply(CalendarCodec.Read("default", new V1.CalendarSpec { Name = "c", Dates = { dates } }));
 
-    private void PutSchedule(string cron, V1.NonBusinessDayPolicy policy, ScheduleMisfire misfire = default)
+    // Without a policy, the schedule has no calendar.
+    private void PutSchedule(string cron, V1.NonBusinessDayPolicy? policy, ScheduleMisfire misfire = default)
     {
-        var times = new V1.ScheduleTimes { Cron = { cron }, TimeZone = Berlin, Calendar = "c" };
-        times.NonBusinessDay = policy;
-        Apply(new PutSchedules("default", ["q"],
+        var times = new V1.ScheduleTimes { Cron = { cron }, TimeZone = Berlin, Calendar = policy is null ? "" : "c" };
+        times.NonBusinessDay = policy ?? default;
+        ApplyWhenSettled(new PutSchedules("default", ["q"],
         [
             new ScheduleSpec
             {
                 Name = "s"u8.ToArray(),
+                Job = new NewJob { ContentHash = ++_puts << 4 },
                 Definition = new V1.ScheduleSpec { Name = "default/s", Times = times }.ToByteArray(),
                 Rules = new SchedulePolicy
                 {
-                    Calendar = "c",
-                    MovesOccurrences = policy != V1.NonBusinessDayPolicy.Skip,
+                    Calendar = policy is null ? null : "c",
+                    MovesOccurrences = policy > V1.NonBusinessDayPolicy.Skip,
+                    TimesHash = (long)(ContentHash.Hash(times.ToByteArray()) >> 1),
                     Misfire = misfire,
                     Overlap = ScheduleOverlap.AllowAll,
                 },
@@ -246,10 +335,26 @@ public sealed class NamedCalendarTests : IDisposable
         ]));
     }
 
-    private void Apply(Command command)
+    private void Change(ScheduleChange change) =>
+        ApplyWhenSettled(new ChangeSchedules("default", ["s"u8.ToArray()], change));
+
+    // Retries like the server.
+    private void ApplyWhenSettled(Command command)
+    {
+        for (var tries = 1; TryApply(command).Items[0].Code is not ResultCode.Done and var code; tries++)
+        {
+            Assert.Equal(ResultCode.NotSettled, code);
+            Assert.InRange(tries, 1, 3);
+            Plan();
+        }
+    }
+
+    private void Apply(Command command) =>
+        Assert.All(TryApply(command).Items, static item => Assert.Equal(ResultCode.Done, item.Code));
+
+    private Result TryApply(Command command)
     {
         var result = _engine.Apply(_nowMs, command)[0];
-        Assert.All(result.Items, static item => Assert.Equal(ResultCode.Done, item.Code));
         foreach (var schedule in _engine.State.Schedules.Values)
         {
             while (schedule.Ended.TryDequeue(out var line))
@@ -257,31 +362,39 @@ public sealed class NamedCalendarTests : IDisposable
                 _outcomes.Add((line, LocalOf(_nowMs)));
             }
         }
+
+        return result;
     }
 
-    // Plans like the leader, and advances the clock from one armed occurrence to the next.
+    // Advances the clock from one armed or waiting occurrence to the next.
     private void RunUntil(string local)
     {
-        var (schedule, endMs) = (_engine.State.Schedules[("default", "s")], MsOf(local));
+        var endMs = MsOf(local);
         for (var isAtEnd = false; !isAtEnd;)
         {
-            while (_engine.Engine.Planning.NeededOccurrences(1) is [var needed])
-            {
-                var rules = schedule.Spec.Rules;
-                var times = _calendar.Read(schedule.Spec.Definition, holidays: needed.Calendar);
-                var step = (rules.MovesOccurrences
-                    ? new MovedOccurrencePlanner(times, rules, _epochMs, _nowMs, needed).Plan()
-                    : new OccurrencePlanner(times, rules, _epochMs, _nowMs).Plan(in needed))!.Value;
-                Apply(new PlanOccurrences([step with
-                {
-                    Job = schedule.Spec.Job with { Id = schedule.Spec.Name },
-                    Calendar = step.Calendar ?? new CalendarPlan(needed.Calendar!.Revision),
-                }]));
-            }
-
+            Plan();
             isAtEnd = _nowMs == endMs;
-            _nowMs = Math.Min(endMs, schedule.Armed[0].DueMs);
+            _nowMs = Schedule.Armed.Concat(Schedule.IsPaused ? [] : Schedule.Waiting)
+                .Select(next => Math.Max(next.DueMs, _nowMs)).Append(endMs).Min();
             Apply(new AdvanceTime(_nowMs));
+        }
+    }
+
+    // Plans like the leader.
+    private void Plan()
+    {
+        while (_engine.Engine.Planning.NeededOccurrences(1) is [var needed])
+        {
+            var rules = Schedule.Spec.Rules;
+            var times = _calendar.Read(Schedule.Spec.Definition, holidays: needed.Calendar);
+            var step = (rules.MovesOccurrences
+                ? new MovedOccurrencePlanner(times, rules, _epochMs, _nowMs, needed).Plan()
+                : new OccurrencePlanner(times, rules, _epochMs, _nowMs).Plan(in needed))!.Value;
+            Apply(new PlanOccurrences([step with
+            {
+                Job = Schedule.Spec.Job with { Id = Schedule.Spec.Name },
+                Calendar = step.Calendar ?? (needed.Calendar is { } used ? new CalendarPlan(used.Revision) : null),
+            }]));
         }
     }
 }

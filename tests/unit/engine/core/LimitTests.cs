@@ -525,7 +525,7 @@ public sealed partial class LimitTests
     }
 
     [Fact]
-    public void A_schedule_row_is_208_bytes() => Assert.Equal(208, Unsafe.SizeOf<ScheduleRow>());
+    public void A_schedule_row_is_216_bytes() => Assert.Equal(216, Unsafe.SizeOf<ScheduleRow>());
 
     private static bool InGroup(Func<NearLimitEngine, bool> takes)
     {

@@ -160,9 +160,10 @@ public static class FormatGenerators
             RunsMax = numbers.Item3,
             PauseAfterFailures = numbers.Item4,
             CatchesUp = catchesUp,
-            HasFixedDelay = hasFixedDelay,
+            FixedDelayMs = hasFixedDelay ? times.Item1 / 2 : 0,
             Calendar = calendar.Length > 0 ? calendar : null,
             MovesOccurrences = catchesUp != hasFixedDelay,
+            TimesHash = times.Item2 / 3,
         };
 
     private static readonly Gen<Command> PutSchedules =

@@ -6,12 +6,12 @@ namespace Sched.Wire.Format;
 /// <summary>
 /// Binary layout: <c>overlap 1 | max concurrency varint | misfire 1 | misfire threshold ms varint | catch-up window ms
 /// varint | max missed varint | missed interval ms varint | late after ms varint | jitter ms varint | max runs varint |
-/// pause after failures varint | catch up 1 | fixed delay 1 | calendar | moves 1</c>.
+/// pause after failures varint | catch up 1 | fixed delay ms varint | calendar | moves 1 | times hash varint</c>.
 /// </summary>
 internal static class SchedulePolicyLayout
 {
     /// <summary>An upper bound on the size of an encoded policy.</summary>
-    public static int BytesOf(in SchedulePolicy rules) => 5 + (10 * 10) + (3 * (rules.Calendar?.Length ?? 0));
+    public static int BytesOf(in SchedulePolicy rules) => 4 + (12 * 10) + (3 * (rules.Calendar?.Length ?? 0));
 
     public static void Write(IBufferWriter<byte> output, in SchedulePolicy rules)
     {
@@ -27,9 +27,10 @@ internal static class SchedulePolicyLayout
         output.WriteVarint32(rules.RunsMax);
         output.WriteVarint32(rules.PauseAfterFailures);
         output.WriteBool(rules.CatchesUp);
-        output.WriteBool(rules.HasFixedDelay);
+        output.WriteVarint64(rules.FixedDelayMs);
         output.WriteString(rules.Calendar ?? "");
         output.WriteBool(rules.MovesOccurrences);
+        output.WriteVarint64(rules.TimesHash);
     }
 
     // Initializers run top to bottom, so keep these lines in serialization order.
@@ -47,9 +48,10 @@ internal static class SchedulePolicyLayout
         RunsMax = input.ReadVarint32("runs"),
         PauseAfterFailures = input.ReadVarint32("failures"),
         CatchesUp = input.ReadBool("catches up"),
-        HasFixedDelay = input.ReadBool("fixed delay"),
+        FixedDelayMs = input.ReadVarint64("fixed delay"),
         Calendar = input.ReadString("calendar") is { Length: > 0 } calendar ? calendar : null,
         MovesOccurrences = input.ReadBool("moves"),
+        TimesHash = input.ReadVarint64("times hash"),
     };
 
     private static ScheduleOverlap ReadOverlap(ref ByteReader input)

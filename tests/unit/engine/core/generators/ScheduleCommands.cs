@@ -67,6 +67,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
                 {
                     Calendar = kind >= 5 ? CalendarName() : null,
                     MovesOccurrences = kind >= 6,
+                    TimesHash = kind == 7 ? 1 : 0,
                 },
                 Definition = Utf8("daily"),
                 IsPaused = random.Next(20) == 0,
@@ -86,7 +87,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
 
     private SchedulePolicy Rules(bool hasFixedDelay) => new()
     {
-        HasFixedDelay = hasFixedDelay,
+        FixedDelayMs = hasFixedDelay ? random.Next(1, 30_000) : 0,
         Overlap = (ScheduleOverlap)random.Next(hasFixedDelay ? 1 : 6),
         ConcurrentMax = random.Next(hasFixedDelay ? 2 : 3),
         MisfireThresholdMs = random.Next(2) == 0 ? 0 : random.Next(1_000, 5_000),
@@ -120,7 +121,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
 
         var step = new ScheduleStep(schedule.Seq, schedule.Revision, lastMs, skipped, [], random.Next(20) == 0);
         lastMs = skipped?.LastMs ?? lastMs;
-        var occurrences = new PlannedOccurrence[random.Next(4)];
+        var occurrences = new PlannedOccurrence[random.Next(schedule.IsSettling ? 2 : 4)];
         var merged = new SkippedOccurrences[occurrences.Length];
         for (var i = 0; i < occurrences.Length; i++)
         {

@@ -229,7 +229,7 @@ internal static class ScenarioLanguage
                 ConcurrentMax = (int)settings.Number("concurrent", 0),
                 LateAfterMs = settings.Number("late-after", 0),
                 PauseAfterFailures = (int)settings.Number("pause-after", 0),
-                HasFixedDelay = settings.Text("fixed-delay") == "yes",
+                FixedDelayMs = settings.Number("fixed-delay", 0),
                 Calendar = settings.Text("calendar") ?? settings.Text("moves"),
                 MovesOccurrences = settings.Text("moves") is not null,
             },

@@ -165,6 +165,9 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             .Where(needed => needed.Schedule == schedule.Seq).ToList();
         Require(needed.Count == (schedule.NeedsOccurrences ? 1 : 0), $"Is {schedule} on the list?");
         Require(needed.All(one => one.MovedAfterMs == schedule.MovedAfterMs), $"{schedule} has another start.");
+        Require(
+            needed.All(one => (one.SplitMs, one.HasFirstTimes) == (schedule.SplitMs, schedule.HasFirstTimes)),
+            $"{schedule} would be settled differently.");
         Require(needed.All(one => one.MissedDueMs == schedule.MissedDueMs), $"{schedule} has lost its pace.");
         Require(
             needed.All(one => one.Passed.Select(static range => (range.FromMs, range.ToMs))

@@ -47,8 +47,8 @@ public sealed class ScheduleDayTests
     }
 
     /// <summary>
-    /// The history dominates a schedule's memory use. Together with their 208-byte rows, 100,000 schedules take 85 MB.
+    /// The history dominates a schedule's memory use. Together with their 216-byte rows, 100,000 schedules take 86 MB.
     /// </summary>
     [Fact]
-    public void The_occurrence_history_is_640_bytes() => Assert.Equal(640, Unsafe.SizeOf<OccurrenceHistory>());
+    public void The_occurrence_history_is_648_bytes() => Assert.Equal(648, Unsafe.SizeOf<OccurrenceHistory>());
 }
