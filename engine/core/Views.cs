@@ -183,8 +183,8 @@ public readonly record struct PlanningRequest(
     public bool HasFirstTimes { get; init; }
 
     /// <summary>
-    /// The time up to which a put must settle the occurrences of a schedule that moves them: the time of the put, or the
-    /// start of the pause. They are not merged with later occurrences. Null for none.
+    /// The time up to which a put must settle the occurrences of a schedule that moves them: the time of the put, or
+    /// the start of the pause. They are not merged with later occurrences. Null for none.
     /// </summary>
     public long? SplitMs { get; init; }
 

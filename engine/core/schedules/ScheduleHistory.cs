@@ -128,8 +128,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     }
 
     /// <summary>
-    /// Advances the position of a schedule with a fixed delay, so that a plan from an earlier finish is rejected. During
-    /// a pause the position stays, because a put may give the pause fire times that count from there.
+    /// Advances the position of a schedule with a fixed delay, so that a plan from an earlier finish is rejected.
+    /// During a pause the position stays, because fire times that are put during the pause count from there.
     /// </summary>
     public void RejectOlderPlans(ref ScheduleRow row)
     {

@@ -59,7 +59,8 @@ internal static class OccurrenceRule
 
         if (schedule.TotalOf(OccurrenceOutcome.Fired, OccurrenceOutcome.FiredLate) is var fired && fired != runs.Length)
         {
-            yield return new Finding($"{schedule.Name} fired {fired} times, but has {runs.Length} runs.", schedule.Describe());
+            yield return new Finding(
+                $"{schedule.Name} fired {fired} times, but has {runs.Length} runs.", schedule.Describe());
         }
     }
 
@@ -73,7 +74,7 @@ internal static class OccurrenceRule
             var at = change.At.ToDateTimeOffset();
             if (!isPaused)
             {
-                periods.Add(current with { To = at, EndsInPause = change.Kind == ScheduleChangeKind.Pause });
+                periods.Add(current with { To = at });
                 current = current with { From = at };
             }
 
@@ -89,8 +90,7 @@ internal static class OccurrenceRule
     private static (long Fewer, long More) UncertaintyOf(List<Period> periods, TimeSpan day)
     {
         const int Days = ScheduleActor.HolidaysInRowMax;
-        var changes = periods.Count(period =>
-            (period.MovesEarlier || (period.EndsInPause && period.Times.Calendar.Length > 0))
+        var changes = periods.Count(period => period.MovesEarlier
             && periods.Exists(next =>
                 next.From >= period.To && next.From <= period.To + (Days * day) && next.IntervalOf(day) != day));
         var isNew = periods.Exists(period => period.MovesEarlier && period.From == periods[0].From);
@@ -100,8 +100,6 @@ internal static class OccurrenceRule
     // The time after From, up to and including To, in which a schedule had these fire times.
     private sealed record Period(DateTimeOffset From, DateTimeOffset To, ScheduleTimes Times)
     {
-        public bool EndsInPause { get; init; }
-
         public bool MovesEarlier => Times.NonBusinessDay == NonBusinessDayPolicy.Previous;
 
         public TimeSpan? IntervalOf(TimeSpan day) => Times switch
@@ -114,7 +112,8 @@ internal static class OccurrenceRule
 
         public long Count(DateTimeOffset[] runs, TimeSpan day) =>
             IntervalOf(day) is { } interval ? IntervalsUntil(To, interval) - IntervalsUntil(From, interval)
-            : (Times.FixedDelay.Length > 0 ? runs : Times.At.Select(ParseTime)).Count(time => From < time && time <= To);
+            : (Times.FixedDelay.Length > 0 ? runs : Times.At.Select(ParseTime))
+                .Count(time => From < time && time <= To);
 
         private static long IntervalsUntil(DateTimeOffset time, TimeSpan interval) =>
             (time - DateTimeOffset.UnixEpoch).Ticks / interval.Ticks;

@@ -26,7 +26,8 @@ internal static class QuotaRule
     private static int PeakOfUnfinished(Observations seen)
     {
         Job[] jobs = [.. seen.Jobs.Select(static job => job.Final).OfType<Job>()];
-        var (count, peak) = (2 * seen.CallsOf<OpenBatchRequest>().DistinctBy(static each => each.Request.Name).Count(), 0);
+        var batches = seen.CallsOf<OpenBatchRequest>().DistinctBy(static each => each.Request.Name).Count();
+        var (count, peak) = (2 * batches, 0);
         var steps = jobs.Select(static job => (At: job.SubmittedAt, Change: 1)).Concat(
             from job in jobs
             where job.FinishedAt is not null && !seen.HadWrongClocks

@@ -53,7 +53,8 @@ internal static class ScheduleRules
         schedule.Changes.FirstOrDefault(change => change.Change == id);
 
     private static TimeSpan? DelayOf(JobHistory job, ScheduleHistory schedule) => schedule.Changes
-        .FirstOrDefault(change => ScheduleHistory.DefinitionOf(change.After?.Job) == ScheduleHistory.DefinitionOf(job.Spec))
+        .FirstOrDefault(change =>
+            ScheduleHistory.DefinitionOf(change.After?.Job) == ScheduleHistory.DefinitionOf(job.Spec))
         ?.After?.Times.FixedDelay is { Length: > 0 } delay
         ? ScheduleActor.Parse(delay)
         : null;

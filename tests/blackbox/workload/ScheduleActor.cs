@@ -90,7 +90,8 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
         var job = generator.NewBasic(Queues.Plain);
         job.Labels[Labels.Definition] = app.NewName("definition-");
         var spec = new ScheduleSpec { Name = name, Times = times, Job = job, Policy = NewPolicy(times) };
-        return ChangeAsync(new PutSchedulesRequest { Schedules = { new PutSchedule { Schedule = spec, Version = ++_version } } });
+        var put = new PutSchedule { Schedule = spec, Version = ++_version };
+        return ChangeAsync(new PutSchedulesRequest { Schedules = { put } });
     }
 
     private async Task ChangeAsync(PutSchedulesRequest request)
@@ -129,7 +130,8 @@ internal sealed class ScheduleActor(Application app, JobGenerator generator, str
 
     private async Task DeleteAndRestoreAsync()
     {
-        await app.RetryAsync(new ChangeSchedulesRequest { Names = { name }, Versions = { ++_version } }, "DeleteSchedules");
+        await app.RetryAsync(
+            new ChangeSchedulesRequest { Names = { name }, Versions = { ++_version } }, "DeleteSchedules");
         await RevertAsync(_revisions[^1]);
     }
 

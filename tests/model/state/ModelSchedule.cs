@@ -246,7 +246,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
         }
     }
 
-    /// <summary>When the next run that a failing run could block is due, if that run ends now; null for never.</summary>
+    /// <summary>When the next run is due if a failing run ends now; null if that run blocks none.</summary>
     public long? NextRunMs(long nowMs) =>
         HasFixedDelay ? nowMs + Spec.Rules.FixedDelayMs
         : IsBackfill || Spec.Rules.Overlap == ScheduleOverlap.AllowAll ? null
