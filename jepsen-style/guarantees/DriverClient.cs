@@ -68,12 +68,16 @@ internal sealed class DriverClient(
                 ["op"] = "submitSpecs",
                 ["specs"] = new JsonArray([.. submit.Jobs.Select(NodeOf)]),
             },
-            CancelJobsRequest cancel => new() { ["op"] = "cancelById", ["id"] = cancel.Ids[0], ["force"] = cancel.Force },
+            CancelJobsRequest cancel =>
+                new() { ["op"] = "cancelById", ["id"] = cancel.Ids[0], ["force"] = cancel.Force },
             _ => new() { ["op"] = "cancelByKey", ["name"] = ((CancelByKeyRequest)request).Key },
         }, CallTimeout);
         return response is null || response["rejected"] is not null ? default
             : response["results"] is not JsonArray results ? new Reply(new Empty())
-            : new Reply(new SubmitJobsResponse { Results = { results.Select(static each => SubmitResults.Parse($"{each}")) } });
+            : new Reply(new SubmitJobsResponse
+            {
+                Results = { results.Select(static each => SubmitResults.Parse($"{each}")) },
+            });
     }
 
     public async Task<bool> WriteAsync(OutboxStep[] steps, bool commits) => await SendAsync(
@@ -113,7 +117,9 @@ internal sealed class DriverClient(
             // The pipe of a suspended process can be full.
             await Task.Run(() => process.WriteLine(request.ToJsonString())).WaitAsync(timeout);
             var result = await response.Task.WaitAsync(timeout);
-            return result["exception"] is { } error ? throw new InvalidDataException($"{name} failed: {error}") : result;
+            return result["exception"] is { } error
+                ? throw new InvalidDataException($"{name} failed: {error}")
+                : result;
         }
         catch (Exception error) when (error is TimeoutException or IOException or InvalidOperationException)
         {

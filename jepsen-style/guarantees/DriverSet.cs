@@ -19,10 +19,15 @@ internal sealed class DriverSet : IDisposable
         Install(harness.Options.Text("--clients") ?? Path.Combine(Checkout.Root, "clients"), directory);
         string[] dotnet =
         [
-            harness.Options.Text("--dotnet-driver") ?? Checkout.Built("ConformanceDriver", "Sched.Tests.ConformanceDriver"),
+            harness.Options.Text("--dotnet-driver")
+                ?? Checkout.Built("ConformanceDriver", "Sched.Tests.ConformanceDriver"),
             database.ConnectionStringOf("postgres"),
         ];
-        WithOutbox = [New("dotnet1", dotnet, Slots, DotnetJobsPerRequest), New("dotnet2", dotnet, Slots, DotnetJobsPerRequest)];
+        WithOutbox =
+        [
+            New("dotnet1", dotnet, Slots, DotnetJobsPerRequest),
+            New("dotnet2", dotnet, Slots, DotnetJobsPerRequest),
+        ];
         All =
         [
             .. WithOutbox,
@@ -61,7 +66,8 @@ internal sealed class DriverSet : IDisposable
         }
 
         var modules = Directory.CreateDirectory(Path.Combine(directory, "node_modules")).FullName;
-        Directory.CreateSymbolicLink(Path.Combine(directory, "schedclient"), Path.Combine(clients, "python/src/schedclient"));
+        Directory.CreateSymbolicLink(
+            Path.Combine(directory, "schedclient"), Path.Combine(clients, "python/src/schedclient"));
         Directory.CreateSymbolicLink(Path.Combine(modules, "schedclient"), Path.Combine(clients, "node"));
         Directory.CreateSymbolicLink(
             Path.Combine(modules, "@opentelemetry"), Path.Combine(clients, "node/node_modules/@opentelemetry"));

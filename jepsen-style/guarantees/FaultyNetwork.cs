@@ -54,7 +54,8 @@ internal sealed class FaultyNetwork : IDisposable
 
         private bool Owns(int port)
         {
-            var sockets = File.ReadLines("/proc/net/tcp").Concat(File.Exists("/proc/net/tcp6") ? File.ReadLines("/proc/net/tcp6") : [])
+            var sockets = File.ReadLines("/proc/net/tcp")
+                .Concat(File.Exists("/proc/net/tcp6") ? File.ReadLines("/proc/net/tcp6") : [])
                 .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
                 .Where(columns => columns[1].EndsWith($":{port:X4}", StringComparison.Ordinal))
                 .Select(static columns => $"socket:[{columns[InodeColumn]}]");
@@ -65,7 +66,8 @@ internal sealed class FaultyNetwork : IDisposable
         {
             try
             {
-                return [.. new DirectoryInfo($"/proc/{process}/fd").GetFileSystemInfos().Select(static file => file.LinkTarget)];
+                var files = new DirectoryInfo($"/proc/{process}/fd").GetFileSystemInfos();
+                return [.. files.Select(static file => file.LinkTarget)];
             }
             catch (IOException)
             {

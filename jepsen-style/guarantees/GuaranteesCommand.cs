@@ -20,7 +20,8 @@ internal static class GuaranteesCommand
         var scheduler = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler;
         return HarnessRun.RunAsync(
             new HarnessRunKind(
-                (harness, stop) => Task.Factory.StartNew(() => CheckAsync(harness, round++, stop), stop, default, scheduler)
+                (harness, stop) => Task.Factory
+                    .StartNew(() => CheckAsync(harness, round++, stop), stop, default, scheduler)
                     .Unwrap().WaitAsync(stop),
                 "--seed", "--secs", "--clients", "--dotnet-driver"),
             words,
@@ -33,12 +34,16 @@ internal static class GuaranteesCommand
         var duration = TimeSpan.FromSeconds(harness.Options.Number("--secs", 60, 1, 600));
 
         // All processes share one clock, but some report whole milliseconds.
-        var history = new Tests.BlackBox.History(TimeProvider.System.GetUtcNow) { ClockTolerance = TimeSpan.FromMilliseconds(2) };
+        var history = new Tests.BlackBox.History(TimeProvider.System.GetUtcNow)
+        {
+            ClockTolerance = TimeSpan.FromMilliseconds(2),
+        };
         using var network = new FaultyNetwork();
         var cluster = await harness.StartThreeAsync(network.Attach, cancellation);
         await using var database = await LocalPostgreSql.StartAsync()
             ?? throw new UsageException("PostgreSQL is not installed. Run .ci/install, or apt-get install postgresql.");
-        using var sdk = new SdkClient("sdk", new SchedClientOptions { Endpoints = network.Endpoints, Namespace = Namespace });
+        using var sdk = new SdkClient(
+            "sdk", new SchedClientOptions { Endpoints = network.Endpoints, Namespace = Namespace });
         using var drivers = new DriverSet(harness, history, string.Join(',', network.Endpoints), database);
         var app = new Application(seed)
         {
@@ -71,10 +76,12 @@ internal static class GuaranteesCommand
         if (violations.Length > 0 || unrest is not null)
         {
             var rules = violations.Select(static each => each.Rule).DefaultIfEmpty("liveness");
-            Console.WriteLine($"seed {seed}: processes, FAILED {string.Join('+', rules)}: {string.Join<Violation>('\n', violations)}");
+            Console.WriteLine($"seed {seed}: processes, FAILED {string.Join('+', rules)}: {unrest}");
+            Array.ForEach(violations, Console.WriteLine);
             File.WriteAllLines(
                 Path.Combine(harness.Directory, "faults.log"),
-                history.Faults.Select(static fault => $"{fault.From:HH:mm:ss.fff} to {fault.To:HH:mm:ss.fff} {fault.Description}"));
+                history.Faults.Select(static fault =>
+                    $"{fault.From:HH:mm:ss.fff} to {fault.To:HH:mm:ss.fff} {fault.Description}"));
         }
 
         harness.Print("guarantees", new

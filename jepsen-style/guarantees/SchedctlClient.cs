@@ -23,7 +23,8 @@ internal sealed class SchedctlClient(string directory, string endpoints) : IClie
         var result = await RunAsync(request switch
         {
             SubmitJobsRequest submit => ["submit", "--from", Write(submit)],
-            CancelJobsRequest cancel => ["cancel", cancel.Ids[0], .. cancel.Force ? ["--force"] : Array.Empty<string>()],
+            CancelJobsRequest cancel =>
+                ["cancel", cancel.Ids[0], .. cancel.Force ? ["--force"] : Array.Empty<string>()],
             MoveJobsRequest move => ["move", move.Ids[0], "--to", move.Queue],
             _ => throw new ArgumentException($"{method} is not supported.", nameof(method)),
         });
@@ -49,7 +50,9 @@ internal sealed class SchedctlClient(string directory, string endpoints) : IClie
             Checkout.Schedctl, ["job", .. arguments, "--namespace", GuaranteesCommand.Namespace, "--output", "json"],
             endpoints);
         var result = await program.EndAsync();
-        return result.ExitCode == UsageError ? throw new InvalidDataException($"schedctl failed: {result.Error}") : result;
+        return result.ExitCode == UsageError
+            ? throw new InvalidDataException($"schedctl failed: {result.Error}")
+            : result;
     }
 
     private string Write(SubmitJobsRequest submit)

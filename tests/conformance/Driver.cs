@@ -115,8 +115,13 @@ internal sealed class Driver(IJobClient jobs, SchedClient client, Gates gates, I
 
     private async Task<object> SubmitSpecsAsync(JsonElement[] specs)
     {
-        var results = await client.SubmitManyAsync([.. specs.Select(static spec => JobRequest.FromJson(spec.GetRawText()))]);
-        return new { Results = results.Select(static each => each.Error?.Reason ?? (each.Job!.IsDuplicate ? "duplicate" : "new")) };
+        var results = await client.SubmitManyAsync(
+            [.. specs.Select(static spec => JobRequest.FromJson(spec.GetRawText()))]);
+        return new
+        {
+            Results = results.Select(static each =>
+                each.Error?.Reason ?? (each.Job!.IsDuplicate ? "duplicate" : "new")),
+        };
     }
 
     private async Task<object> SetAsync(string key, JobOrder order) =>

@@ -49,7 +49,8 @@ internal sealed class ScriptedHandler : IJob<Scripted>, IJobObserver
         }
     }
 
-    public void OnAckRejected(JobContext job, string reason) => Console.WriteLine($"rejected {job.FencingToken} {reason}");
+    public void OnAckRejected(JobContext job, string reason) =>
+        Console.WriteLine($"rejected {job.FencingToken} {reason}");
 
     public void OnLost(JobContext job)
     {
@@ -78,14 +79,17 @@ internal sealed class Database(IJobClient jobs, NpgsqlDataSource source)
     private static void Record(JobRecorder recorder, OutboxStep step)
     {
         var job = step.Spec is { } spec ? JobRequest.FromJson(spec.GetRawText()) : null;
-        var message = job is null ? null : JsonSerializer.Deserialize<Scripted>(job.Payload.Span, JsonSerializerOptions.Web);
+        var message = job is null
+            ? null
+            : JsonSerializer.Deserialize<Scripted>(job.Payload.Span, JsonSerializerOptions.Web);
         switch (step.UniqueKey, step.Schedule, job)
         {
             case ("", "", not null):
                 recorder.Enqueue(message, _ => job);
                 break;
             case (_, "", not null):
-                recorder.Set(step.UniqueKey, message, job.Delay, change: each => each with { Id = job.Id, Queue = job.Queue });
+                recorder.Set(
+                    step.UniqueKey, message, job.Delay, change: each => each with { Id = job.Id, Queue = job.Queue });
                 break;
             case (_, "", null):
                 recorder.Cancel(step.UniqueKey);

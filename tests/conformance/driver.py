@@ -138,7 +138,8 @@ async def submit_many(jobs):
 
 
 def prepare_spec(spec):
-    return sched.prepare(**{name: prepare_spec(each) if name.startswith("on_") else each for name, each in spec.items()})
+    follow_ups = {name: prepare_spec(each) for name, each in spec.items() if name.startswith("on_")}
+    return sched.prepare(**spec | follow_ups)
 
 
 async def submit_specs(specs):

@@ -43,7 +43,7 @@ internal static class KillTable
             CultureInfo.InvariantCulture,
             $"| {mutantResult.Mutant.Name} | {mutantResult.Mutant.Breaks} | {names} | {kills.Length} of "
             + $"{mutantResult.Tries.Count} | {seeds} | "
-            + $"{(kills.Length > 0 ? cpu.ToString("0.0", CultureInfo.InvariantCulture) : "–")} |");
+            + $"{(cpu > 0 ? cpu.ToString("0.0", CultureInfo.InvariantCulture) : "–")} |");
     }
 
     private static double Median(IEnumerable<double> values)

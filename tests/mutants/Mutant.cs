@@ -22,10 +22,17 @@ internal sealed record TestName(string Project, string Class, string Method)
         text?.Split('/', '.') is [var project, var @class, var method] ? new TestName(project, @class, method) : null;
 }
 
+/// <summary>What produces the histories for the black-box checker.</summary>
+internal enum BlackBoxFeed
+{
+    Simulator,
+    Processes,
+}
+
 /// <summary>
 /// A deliberately injected bug, read from a file. The file starts with <c>name: value</c> lines for <c>breaks</c>,
-/// <c>expect</c> and, optionally, <c>test</c>, which names a test that must detect the bug instead of the simulator.
-/// Each edit then consists of <c>@@ path</c>, the old text, <c>==</c>, and the new text.
+/// <c>expect</c> and, optionally, <c>test</c> or <c>black-box</c>, which replace the simulator's own checks. Each edit
+/// then consists of <c>@@ path</c>, the old text, <c>==</c>, and the new text.
 /// </summary>
 internal sealed record Mutant(string Name, string Breaks, string Expect, TestName? Test, Edit[] Edits)
 {
@@ -37,6 +44,9 @@ internal sealed record Mutant(string Name, string Breaks, string Expect, TestNam
     /// the same project.
     /// </summary>
     public string Path => Edits[0].Path;
+
+    /// <summary>If set, only a violation of the black-box rule in <see cref="Expect"/> kills the mutant.</summary>
+    public BlackBoxFeed? BlackBox { get; private init; }
 
     public static Mutant[] ReadAll(string directory) =>
         [.. Directory.EnumerateFiles(directory, "*.mutant").Order(StringComparer.Ordinal).Select(Read)];
@@ -51,7 +61,12 @@ internal sealed record Mutant(string Name, string Breaks, string Expect, TestNam
                 static line => line[(line.IndexOf(':', StringComparison.Ordinal) + 1)..].Trim());
         return new Mutant(
             System.IO.Path.GetFileNameWithoutExtension(file), head["breaks"], head["expect"],
-            TestName.Parse(head.GetValueOrDefault("test")), [.. EditsOf(lines)]);
+            TestName.Parse(head.GetValueOrDefault("test")), [.. EditsOf(lines)])
+        {
+            BlackBox = head.TryGetValue("black-box", out var feed)
+                ? Enum.Parse<BlackBoxFeed>(feed, ignoreCase: true)
+                : null,
+        };
     }
 
     private static IEnumerable<Edit> EditsOf(string[] lines)

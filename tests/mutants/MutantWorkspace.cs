@@ -24,14 +24,20 @@ internal sealed partial class MutantWorkspace : IDisposable
     public MutantWorkspace(string output, string directory)
     {
         _directory = directory;
-        Directory.CreateDirectory(directory);
-        foreach (var file in Directory.EnumerateFiles(output, "*", SearchOption.AllDirectories))
+        Copy(output, directory);
+    }
+
+    public static void Copy(string source, string target)
+    {
+        foreach (var file in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories))
         {
-            var copy = Path.Combine(directory, Path.GetRelativePath(output, file));
+            var copy = Path.Combine(target, Path.GetRelativePath(source, file));
             Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
             File.Copy(file, copy, overwrite: true);
         }
     }
+
+    public string PathOf(string file) => Path.Combine(_directory, file);
 
     public void Put(string assemblyFile, byte[] assembly)
     {
@@ -40,29 +46,15 @@ internal sealed partial class MutantWorkspace : IDisposable
     }
 
     /// <summary>Runs seeds until one fails.</summary>
-    public SeedRangeResult Run(int first, int count)
-    {
-        using var simulator = Process.Start(new ProcessStartInfo(Path.Combine(_directory, Program))
-        {
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            WorkingDirectory = _directory,
-            ArgumentList = { "range", $"{first}", $"{count}" },
-        })!;
-        using var lines = new BlockingCollection<string?>();
-        simulator.OutputDataReceived += (_, line) => lines.Add(line.Data);
-        simulator.ErrorDataReceived += static (_, _) => { };
-        simulator.BeginOutputReadLine();
-        simulator.BeginErrorReadLine();
-        var result = Follow(simulator, lines, count);
-        if (!simulator.HasExited)
-        {
-            simulator.Kill();
-            simulator.WaitForExit();
-        }
+    public SeedRangeResult Run(int first, int count) => Run(["range", $"{first}", $"{count}"], count, rule: null);
 
-        return result;
-    }
+    /// <summary>Runs black-box seeds until one violates the rule. Other failures do not end the run.</summary>
+    public SeedRangeResult RunBlackBox(int first, int count, string rule) =>
+        Run(["--black-box", "range", $"{first}", $"{count}"], count, rule);
+
+    /// <summary>Whether a line of output reports a seed that violates a black-box rule.</summary>
+    public static bool Reports(string line, string rule) =>
+        Failure().Match(line).Groups["property"].Value.Split('+').Contains(rule);
 
     /// <summary>Runs one test.</summary>
     public SeedRangeResult Test(TestName test)
@@ -90,7 +82,26 @@ internal sealed partial class MutantWorkspace : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
-    private static SeedRangeResult Follow(Process simulator, BlockingCollection<string?> lines, int count)
+    private SeedRangeResult Run(string[] arguments, int count, string? rule)
+    {
+        using var simulator = Process.Start(new ProcessStartInfo(PathOf(Program), arguments)
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = _directory,
+        })!;
+        using var lines = new BlockingCollection<string?>();
+        simulator.OutputDataReceived += (_, line) => lines.Add(line.Data);
+        simulator.ErrorDataReceived += static (_, _) => { };
+        simulator.BeginOutputReadLine();
+        simulator.BeginErrorReadLine();
+        var result = Follow(simulator, lines, count, rule);
+        simulator.Kill();
+        simulator.WaitForExit();
+        return result;
+    }
+
+    private static SeedRangeResult Follow(Process simulator, BlockingCollection<string?> lines, int count, string? rule)
     {
         var (seeds, cpu, cpuBefore) = (0, TimeSpan.Zero, TimeSpan.Zero);
         while (true)
@@ -115,9 +126,9 @@ internal sealed partial class MutantWorkspace : IDisposable
 
             seeds += line.StartsWith("seed ", StringComparison.Ordinal) ? 1 : 0;
             cpuBefore = cpu;
-            if (Failure().Match(line) is { Success: true } failure)
+            if (Failure().Match(line) is { Success: true } failure && (rule is null || Reports(line, rule)))
             {
-                var property = failure.Groups["property"].Value;
+                var property = rule ?? failure.Groups["property"].Value;
                 return new SeedRangeResult(NameOf(property), failure.Groups["message"].Value, seeds, cpu.TotalSeconds);
             }
         }

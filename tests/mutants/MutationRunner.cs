@@ -7,20 +7,22 @@ internal sealed class MutationRunner(string root)
     // nine out of ten.
     private const int SurvivalsMax = 2;
 
+    private readonly BlackBoxRunner _blackBox = new(root);
     private readonly Dictionary<string, ProjectCompiler> _compilers = new(StringComparer.Ordinal);
     private readonly string _scratch = Path.Combine(root, "artifacts/mutants");
 
     public string Mutated { get; } = Path.Combine(root, "tests/mutants/cases");
 
     /// <summary>
-    /// Control run: runs the seeds and the mutants' tests against the recompiled but unmutated projects.
+    /// Control run: runs the seeds and the mutants' tests against the recompiled but unmutated projects. Black-box
+    /// mutants have their own control runs.
     /// </summary>
     public SeedRangeResult RunUnchanged(IReadOnlyCollection<Mutant> mutants, int seeds)
     {
         var last = new SeedRangeResult(null, "", 0, 0);
-        foreach (var group in mutants.GroupBy(static mutant => mutant.Test))
+        foreach (var group in mutants.Where(static each => each.BlackBox is null).GroupBy(static each => each.Test))
         {
-            using var workspace = NewWorkspace("control", group.Key);
+            using var workspace = NewWorkspace("control", group.Key?.Project);
             foreach (var compiler in group.Select(mutant => CompilerOf(mutant.Path)).Distinct())
             {
                 workspace.Put(compiler.AssemblyFile, compiler.Compile(new Dictionary<string, string>()));
@@ -38,9 +40,13 @@ internal sealed class MutationRunner(string root)
 
     public MutantResult Run(Mutant mutant, int tries, int seeds)
     {
-        var compiler = CompilerOf(mutant.Path);
-        using var workspace = NewWorkspace(mutant.Name, mutant.Test);
-        workspace.Put(compiler.AssemblyFile, compiler.Compile(Changed(mutant)));
+        if (mutant.BlackBox == BlackBoxFeed.Processes)
+        {
+            // Real processes need the whole machine for a minute per seed, so there is only one try.
+            return new MutantResult(mutant, [RunProcesses(mutant)]);
+        }
+
+        using var workspace = Mutate(mutant, mutant.Test?.Project);
         if (mutant.Test is not null)
         {
             // A test has no random seed, so one try is enough.
@@ -53,7 +59,9 @@ internal sealed class MutationRunner(string root)
         {
             if (Volatile.Read(ref survived) < SurvivalsMax)
             {
-                var result = workspace.Run(1 + (number * seeds), seeds);
+                var result = mutant.BlackBox is null
+                    ? workspace.Run(1 + (number * seeds), seeds)
+                    : _blackBox.RunSimulator(workspace, mutant.Expect, 1 + (number * seeds), seeds);
                 Interlocked.Add(ref survived, result.Property is null ? 1 : 0);
                 results[number] = result;
             }
@@ -61,9 +69,29 @@ internal sealed class MutationRunner(string root)
         return new MutantResult(mutant, [.. results.OfType<SeedRangeResult>()]);
     }
 
-    private MutantWorkspace NewWorkspace(string name, TestName? test) => new(
-        Path.Combine(root, "artifacts/bin", test?.Project ?? "Simulator", "release"),
-        Path.Combine(_scratch, name));
+    private SeedRangeResult RunProcesses(Mutant mutant)
+    {
+        if (!mutant.Path.EndsWith(".cs", StringComparison.Ordinal))
+        {
+            using var clients = new ClientsCopy(root, Path.Combine(_scratch, mutant.Name), Changed(mutant));
+            return _blackBox.RunProcesses(mutant.Expect, "--clients", clients.Location);
+        }
+
+        using var driver = Mutate(mutant, "ConformanceDriver");
+        return _blackBox.RunProcesses(mutant.Expect, "--dotnet-driver", driver.PathOf("Sched.Tests.ConformanceDriver"));
+    }
+
+    private MutantWorkspace Mutate(Mutant mutant, string? project)
+    {
+        var compiler = CompilerOf(mutant.Path);
+        var assembly = compiler.Compile(Changed(mutant));
+        var workspace = NewWorkspace(mutant.Name, project);
+        workspace.Put(compiler.AssemblyFile, assembly);
+        return workspace;
+    }
+
+    private MutantWorkspace NewWorkspace(string name, string? project) =>
+        new(Path.Combine(root, "artifacts/bin", project ?? "Simulator", "release"), Path.Combine(_scratch, name));
 
     private Dictionary<string, string> Changed(Mutant mutant)
     {

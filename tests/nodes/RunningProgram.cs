@@ -97,7 +97,7 @@ internal sealed partial class RunningProgram : IDisposable
         string program, IEnumerable<string> arguments, string endpoints, string directory) =>
         new(Captured(program, arguments, endpoints, directory, []));
 
-    /// <summary>Like <see cref="WithInput"/>, but passes on each line of standard output instead of keeping it.</summary>
+    /// <summary>Like <see cref="WithInput"/>, but passes on each line of output instead of keeping it.</summary>
     public static RunningProgram WithLines(
         string program, IEnumerable<string> arguments, string endpoints, string directory, Action<string> takeLine) =>
         new(Captured(program, arguments, endpoints, directory, []), line => takeLine(line ?? ""));
@@ -217,7 +217,8 @@ internal sealed partial class RunningProgram : IDisposable
     }
 
     /// <summary>Sends a signal to the process and its children, as when their machine is suspended.</summary>
-    public void SignalTree(UnixSignal signal) => Array.ForEach(HasExited ? [] : TreeOf(Id), id => Send(id, (int)signal));
+    public void SignalTree(UnixSignal signal) =>
+        Array.ForEach(HasExited ? [] : TreeOf(Id), id => Send(id, (int)signal));
 
     /// <summary>Sends SIGKILL and waits for exit.</summary>
     public void Kill()

@@ -71,7 +71,7 @@ internal sealed class JobHistory(string id)
     /// <summary>The highest fencing token that a worker or a read has seen.</summary>
     public long LastToken => Runs.Select(static run => run.Token).Append(Final is { } job ? LastTokenOf(job) : 0).Max();
 
-    /// <summary>The job that a read found. A batch keeps only the outcome of a job that is past its retention.</summary>
+    /// <summary>The job that a read found. After a job's retention, its batch keeps only its outcome.</summary>
     public static Job? FoundBy(Call read) => read.Response is Job { Spec.Queue.Length: > 0 } job ? job : null;
 
     public static long LastTokenOf(Job job) =>

@@ -46,7 +46,7 @@ internal sealed class Observations
     /// <summary>The jobs that a read found, by batch name.</summary>
     public ILookup<string, JobHistory> Members { get; }
 
-    /// <summary>Whether a majority of the clocks was ever wrong, so that the cluster's timestamps prove nothing.</summary>
+    /// <summary>Whether a majority of the clocks was ever wrong, so that cluster timestamps prove nothing.</summary>
     public bool HadWrongClocks => History.Faults.Exists(static fault => fault.ClockError != TimeSpan.Zero);
 
     /// <summary>The ID of a follow-up's parent job, or the name of its parent batch.</summary>

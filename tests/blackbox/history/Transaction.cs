@@ -32,7 +32,7 @@ internal sealed record OutboxWrite(Transaction Transaction, int Index)
 {
     public OutboxStep Step => Transaction.Steps[Index];
 
-    /// <summary>Whether this step was committed, and before the other step in the same or a later transaction.</summary>
+    /// <summary>Whether this step was committed, and the other follows in the same or a later transaction.</summary>
     public bool Precedes(OutboxWrite other) => Transaction.IsCommitted
         && (Transaction == other.Transaction ? Index < other.Index : Transaction.Committed < other.Transaction.Start);
 }

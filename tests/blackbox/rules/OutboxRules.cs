@@ -27,21 +27,32 @@ internal static class OutboxRules
     private static IEnumerable<Finding> CheckSet(JobHistory job, OutboxWrite[] writes, History history)
     {
         var set = job.Write!;
-        var earliestStart = set.Transaction.Start + (job.Spec.Delay?.ToTimeSpan() ?? default) - history.ClockTolerance;
         var next = writes.Where(write => write.Transaction.IsCommitted && set.Precedes(write))
             .MinBy(static write => write.Transaction.Committed);
-        if (next is not null && (job.IsUnfinished || (job.Runs.Count > 0 && next.Transaction.Committed < earliestStart)))
+        if (next is not null && (job.IsUnfinished || job.Runs.Exists(
+            run => next.Transaction.Committed + history.ClockTolerance < EarliestVersionCheckOf(run, job))))
         {
             yield return new Finding(
                 $"The job {job.Id} started or still waits, although a later transaction superseded it.",
                 job.Describe().Append((next.Transaction.Start, $"{next.Transaction}")));
         }
 
-        var isLast = set.Transaction.IsCommitted && writes.All(write => write == set || write.Precedes(set));
-        if (isLast && job.Final?.State is null or JobState.Cancelled)
+        // A transaction without a reply may commit at any later time, so it precedes nothing.
+        var isLast = writes.All(write => write == set || write.Precedes(set));
+        if (isLast && (job.Final is { } final ? final.State == JobState.Cancelled : set.Transaction.IsCommitted))
         {
             yield return new Finding($"The last job of its unique key, {job.Id}, is missing or cancelled.", job);
         }
+    }
+
+    // The condition of the guarantee: the commit precedes the worker's version check, which follows the lease.
+    private static DateTimeOffset EarliestVersionCheckOf(HandlerRun run, JobHistory job)
+    {
+        var due = job.Write!.Transaction.Start + (job.Spec.Delay?.ToTimeSpan() ?? default);
+        var leased = job.Final?.FencingToken == run.Token
+            ? job.Final.LeasedAt
+            : job.Final?.History.FirstOrDefault(lease => lease.FencingToken == run.Token)?.LeasedAt;
+        return leased?.ToDateTimeOffset() is { } at && at > due ? at : due;
     }
 
     private static IEnumerable<Finding> CheckSchedule(ScheduleHistory schedule, OutboxWrite[] writes)

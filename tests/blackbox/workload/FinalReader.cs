@@ -16,7 +16,8 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
     public async Task<string?> ReadAsync()
     {
         string? activity = null;
-        for (var deadline = app.History.Now() + SettleTimeout; app.History.Now() < deadline; await app.WaitAsync(Interval))
+        var deadline = app.History.Now() + SettleTimeout;
+        for (; app.History.Now() < deadline; await app.WaitAsync(Interval))
         {
             if ((activity = await FindActivityAsync()) is not null)
             {

@@ -10,12 +10,11 @@ internal sealed class JobActor(Application app, JobGenerator generator)
     private const int BurstJobs = 16;
 
     private readonly List<(JobSpec Job, IClient Client)> _submitted = [];
-    private readonly HashSet<IClient> _haveSplit = [];
     private int _firstOfRound;
 
     public List<string> Batches { get; } = [];
 
-    /// <summary>Call this after a jump in time. An expired job ID would create a new job, unless it is in a batch.</summary>
+    /// <summary>Call this after a jump in time. Outside a batch, an expired job ID would create a new job.</summary>
     public void BeginRound() => _firstOfRound = _submitted.Count;
 
     public async Task RunAsync()
@@ -69,6 +68,21 @@ internal sealed class JobActor(Application app, JobGenerator generator)
         }
     }
 
+    /// <summary>
+    /// Makes one call through each client whose requests are too large for a burst to be split. The first and the last
+    /// jobs of the call share a key, and are in different requests.
+    /// </summary>
+    public async Task SubmitLargeCallsAsync()
+    {
+        foreach (var client in app.Clients.Where(static client => client.JobsToSplit > BurstJobs))
+        {
+            await app.PauseAsync(0, 3_000);
+            var job = new JobSpec(generator.NewBasic(Queues.Continue)) { Key = app.NewName("large-") };
+            var filler = new JobSpec(generator.NewBasic(Queues.Filler)) { Delay = JobGenerator.Ms(1L << 34) };
+            await SubmitAsync([.. Copy(job, 2), .. Copy(filler, client.JobsToSplit), .. Copy(job, 2)], client);
+        }
+    }
+
     // Repeats the jobs that have no definite result, as an application does.
     private async Task SubmitAsync(JobSpec[] jobs, IClient? client = null)
     {
@@ -82,25 +96,22 @@ internal sealed class JobActor(Application app, JobGenerator generator)
         }
     }
 
-    // Many similar jobs, which workers prefetch. Once per client, the call is too large for one request.
+    // Many similar jobs, which workers prefetch.
     private Task SubmitBurstAsync()
     {
-        var client = app.ClientFor(nameof(JobService.JobServiceBase.SubmitJobs));
         var first = generator.NewJob();
         (first.Unique, first.OnSuccess, first.OnDead) = (null, null, null);
-        List<JobSpec> jobs = [.. Enumerable.Range(0, BurstJobs).Select(_ => new JobSpec(first) { Id = app.NewName("job-") })];
-        var filler = new JobSpec(generator.NewBasic(Queues.Filler)) { Delay = JobGenerator.Ms(1L << 34) };
-        jobs.InsertRange(
-            BurstJobs / 2,
-            Enumerable.Range(0, _haveSplit.Add(client) ? Math.Max(0, client.JobsToSplit - (BurstJobs / 2)) : 0)
-                .Select(_ => new JobSpec(filler) { Id = app.NewName("filler-") }));
-        return SubmitAsync([.. jobs], client);
+        return SubmitAsync([.. Copy(first, BurstJobs)]);
     }
+
+    private IEnumerable<JobSpec> Copy(JobSpec job, int count) =>
+        Enumerable.Range(0, count).Select(_ => new JobSpec(job) { Id = app.NewName("job-") });
 
     private async Task SubmitBatchAsync()
     {
         var name = app.NewName("batch-");
-        JobSpec[] jobs = [.. Enumerable.Range(0, app.Random.Next(1, 4)).Select(_ => new JobSpec(generator.NewJob()) { Batch = name })];
+        var count = app.Random.Next(1, 4);
+        JobSpec[] jobs = [.. Enumerable.Range(0, count).Select(_ => new JobSpec(generator.NewJob()) { Batch = name })];
         var opened = await app.RetryAsync(new OpenBatchRequest
         {
             Name = name,
@@ -114,8 +125,9 @@ internal sealed class JobActor(Application app, JobGenerator generator)
 
         Batches.Add(name);
         await SubmitAsync(jobs);
-        await app.RetryAsync(
-            app.Uses(Feature.Cancels, 6) ? new CancelBatchRequest { Name = name } : new CloseBatchRequest { Name = name });
+        await app.RetryAsync(app.Uses(Feature.Cancels, 6)
+            ? new CancelBatchRequest { Name = name }
+            : new CloseBatchRequest { Name = name });
     }
 
     private Task ResubmitAsync()

@@ -19,8 +19,7 @@ internal sealed class JobGenerator(Application app)
         Type = Script.Type,
         Queue = queue,
         ContentType = "application/json",
-        Payload = new Script([NewStep(maySnooze: false), .. app.OneIn(2) ? [NewStep(maySnooze: true)] : Array.Empty<ScriptStep>()])
-            .ToPayload(),
+        Payload = NewScript().ToPayload(),
     };
 
     public string NewKey() => $"key-{_jobs++ / JobsPerKeySet}-{app.Random.Next(2)}";
@@ -46,7 +45,9 @@ internal sealed class JobGenerator(Application app)
             {
                 Key = $"unique-{job.Key}",
                 Scope = app.OneIn(4) ? UniqueScope.WhilePending : UniqueScope.WhileActive,
-                OnConflict = app.OneIn(4) ? app.Pick(UniqueConflict.Reject, UniqueConflict.Replace) : UniqueConflict.Latest,
+                OnConflict = app.OneIn(4)
+                    ? app.Pick(UniqueConflict.Reject, UniqueConflict.Replace)
+                    : UniqueConflict.Latest,
             };
         }
 
@@ -78,8 +79,16 @@ internal sealed class JobGenerator(Application app)
         job.OnSuccess = depth < 2 && app.Uses(Feature.FollowUps, 2 * oneIn)
             ? NewFollowUp(Labels.OnSuccess, queue, depth + 1)
             : null;
-        job.OnDead = depth < 2 && app.Uses(Feature.FollowUps, oneIn) ? NewFollowUp(Labels.OnDead, queue, depth + 1) : null;
+        job.OnDead = depth < 2 && app.Uses(Feature.FollowUps, oneIn)
+            ? NewFollowUp(Labels.OnDead, queue, depth + 1)
+            : null;
         return job;
+    }
+
+    private Script NewScript()
+    {
+        var first = NewStep(maySnooze: false);
+        return new Script(app.OneIn(2) ? [first, NewStep(maySnooze: true)] : [first]);
     }
 
     // A slow handler outlasts the lease deadline of a job with a run timeout.

@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace Sched.Tests.BlackBox;
 
-/// <summary>What a handler does: it waits for <paramref name="Ms"/> milliseconds, and then returns the outcome.</summary>
+/// <summary>What a handler does: it waits for <paramref name="Ms"/> milliseconds, and returns the outcome.</summary>
 /// <param name="Outcome">The name of a <see cref="HandlerOutcome"/>.</param>
 internal sealed record ScriptStep(string Outcome, int Ms);
 

@@ -6,7 +6,7 @@ using Sched.Wire.Api.Json;
 
 namespace Sched.Tests.BlackBox;
 
-/// <summary>The .NET SDK. Calls for which it has rules of its own use its methods, and the others its invoker.</summary>
+/// <summary>The .NET SDK. Calls for which it has its own rules use its methods, and the others its invoker.</summary>
 internal sealed class SdkClient(string name, SchedClientOptions options) : IClient, IDisposable
 {
     private static readonly Dictionary<string, Method<IMessage, IMessage>> Methods = V1.PublicCalls.All.ToDictionary(

@@ -19,7 +19,9 @@ internal sealed class Workload
         _schedules = app.Has(Feature.Schedules) ? [new(app, _generator, "first"), new(app, _generator, "second")] : [];
         _pings = app.Ping is { } ping && app.Has(Feature.Pings) ? new PingActor(app, _generator, ping) : null;
         _reader = new FinalReader(
-            app, _jobs.Batches, [.. _schedules.Select(static each => each.Name), PingActor.Schedule, .. OutboxActor.Schedules]);
+            app,
+            _jobs.Batches,
+            [.. _schedules.Select(static each => each.Name), PingActor.Schedule, .. OutboxActor.Schedules]);
     }
 
     /// <summary>Creates the namespace and its queues. Call this before a worker can receive one of the jobs.</summary>
@@ -29,7 +31,8 @@ internal sealed class Workload
         var limits = !_app.Has(Feature.Quotas) || _app.Outboxes.Count > 0 ? null
             : _app.OneIn(3) ? new NamespaceLimits { Submits = 3 }
             : new NamespaceLimits { Jobs = _app.Random.Next(4, 30) };
-        await _app.RequireAsync<PutNamespaceResponse>(new PutNamespaceRequest { Name = _app.Namespace, Limits = limits });
+        await _app.RequireAsync<PutNamespaceResponse>(
+            new PutNamespaceRequest { Name = _app.Namespace, Limits = limits });
         foreach (var queue in Queues.Shared.Append(Queues.Outbox).Append(PingActor.Queue))
         {
             await _app.RequireAsync<PutQueueResponse>(new PutQueueRequest
@@ -51,7 +54,7 @@ internal sealed class Workload
         _jobs.BeginRound();
         await Task.WhenAll(
         [
-            _jobs.RunAsync(), _jobs.RunAsync(), _jobs.ReadAsync(), _jobs.RepairAsync(),
+            _jobs.RunAsync(), _jobs.RunAsync(), _jobs.ReadAsync(), _jobs.RepairAsync(), _jobs.SubmitLargeCallsAsync(),
             .. _schedules.Select(static schedule => schedule.RunAsync()),
             _pings?.RunAsync() ?? Task.CompletedTask,
             _app.Outboxes.Count > 0 ? new OutboxActor(_app, _generator).RunAsync() : Task.CompletedTask,

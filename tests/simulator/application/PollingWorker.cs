@@ -157,7 +157,8 @@ internal sealed class PollingWorker(World world, Process process, History histor
         }
         catch (RpcException error)
         {
-            var isTransient = error.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.ResourceExhausted;
+            var isTransient = error.StatusCode
+                is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.ResourceExhausted;
             return (null, isTransient ? null : ErrorTrailer.Read(error)?.Reason ?? throw error);
         }
     }

@@ -40,7 +40,8 @@ internal sealed class StreamingWorker(World world, Process process, History hist
         }
     }
 
-    public void OnAckRejected(JobContext job, string reason) => _runs.GetValueOrDefault(job.FencingToken)?.AckRejection = reason;
+    public void OnAckRejected(JobContext job, string reason) =>
+        _runs.GetValueOrDefault(job.FencingToken)?.AckRejection = reason;
 
     private async ValueTask<JobResult> HandleAsync(JobContext job, CancellationToken stop)
     {
