@@ -138,6 +138,14 @@ internal sealed class LocalCluster : IDisposable
         return leader!;
     }
 
+    /// <summary>Like <see cref="FindLeaderAsync"/>, but asks only once, and returns null without a leader.</summary>
+    public async Task<LocalNode?> PeekLeaderAsync(CancellationToken cancellation)
+    {
+        ThrowIfOneEnded();
+        var cluster = await AskAsync(cancellation);
+        return Nodes.FirstOrDefault(node => node.IsRunning && node.Name == cluster?.Leader);
+    }
+
     /// <summary>Kills the leader. Returns the time until another node has acknowledged a submit.</summary>
     public async Task<TimeSpan> ReplaceAsync(LocalNode leader, CancellationToken cancellation)
     {

@@ -40,8 +40,9 @@ internal sealed class FaultInjector(
 
     private async Task<Fault> ChooseNodeFaultAsync(Random random, CancellationToken cancellation)
     {
-        var leader = await cluster.FindLeaderAsync(cancellation);
-        var node = random.Next(3) == 0 ? cluster.Nodes[random.Next(cluster.Nodes.Count)] : leader;
+        // An election may take long on a busy machine, which violates no guarantee.
+        var any = cluster.Nodes[random.Next(cluster.Nodes.Count)];
+        var node = random.Next(3) == 0 ? any : await cluster.PeekLeaderAsync(cancellation) ?? any;
         return random.Next(6) switch
         {
             0 => new($"Kill {node.Name}.", node.KillAsync, () => cluster.Restart(node)),
