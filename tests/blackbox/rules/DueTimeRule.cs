@@ -20,7 +20,8 @@ internal static class DueTimeRule
             ? previous.End + Script.SnoozeTime
             : FirstDueOf(job);
         return job.Requeues.Where(call => call.Start < run.Start)
-            .Select(static call => call.Start + ((call.Request as RescheduleJobsRequest)?.Delay.ToTimeSpan() ?? default))
+            .Select(static call =>
+                call.Start + ((call.Request as RescheduleJobsRequest)?.Delay.ToTimeSpan() ?? default))
             .Append(due).Min();
     }
 

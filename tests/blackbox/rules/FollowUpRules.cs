@@ -21,12 +21,14 @@ internal static class FollowUpRules
         from followUp in seen.FollowUpsOf(members.Key, Labels.OnBatchSuccess)
         let failed = members.Where(job => !MayHaveSucceededBefore(job, followUp)).ToArray()
         where failed.Length > 0 || !members.Any(static job => job is { Role: "", Final.State: JobState.Succeeded })
-        select new Finding($"The batch {members.Key} has its on_success without having succeeded.", [.. failed, followUp]);
+        select new Finding(
+            $"The batch {members.Key} has its on_success without having succeeded.", [.. failed, followUp]);
 
     private static bool MayHaveSucceededBefore(JobHistory member, JobHistory followUp) => member.Final!.State switch
     {
         JobState.Succeeded => followUp.Runs is not [var first, ..]
-            || member.Runs.Exists(run => run.Outcome == HandlerOutcome.Success && run.End.AddMilliseconds(-1) < first.Start),
+            || member.Runs.Exists(run =>
+                run.Outcome == HandlerOutcome.Success && run.End.AddMilliseconds(-1) < first.Start),
         JobState.Cancelled => MayHaveDied(member),
         _ => false,
     };
@@ -57,7 +59,8 @@ internal static class FollowUpRules
         {
             JobHistory[] members = [.. seen.Members[name]];
             var isComplete = !seen.MayBeCancelled(name) && !members.Any(static job => job.IsUnfinished)
-                && seen.CallsOf<CloseBatchRequest>().Any(each => each.Request.Name == name && each.Call.Response is not null);
+                && seen.CallsOf<CloseBatchRequest>()
+                    .Any(each => each.Request.Name == name && each.Call.Response is not null);
             var hasSucceeded = members.All(static job => job.Final!.State == JobState.Succeeded);
             yield return new(name, Labels.OnBatchFinish, isComplete, 1, members);
             yield return new(name, Labels.OnBatchSuccess, isComplete && hasSucceeded, 1, members);

@@ -34,7 +34,8 @@ internal sealed class KeyOrderRule(Observations seen, string queue, JobHistory[]
         var overlapping =
             from pair in runs.Zip(runs.Skip(1))
             where pair.First.Job.WasHeldBy(pair.First.Run) && pair.Second.Run.Start + Resolution < pair.First.Run.End
-            select new Finding($"{pair.Second.Job.Id} ran beside {pair.First.Job.Id}.", pair.First.Job, pair.Second.Job);
+            select new Finding(
+                $"{pair.Second.Job.Id} ran beside {pair.First.Job.Id}.", pair.First.Job, pair.Second.Job);
         return overtaking.Concat(overlapping).Concat(jobs.Where(MayPass).SelectMany(CheckPassing));
     }
 

@@ -15,9 +15,7 @@ internal static class ScheduleRules
         where delay is not null
         from earlier in schedule.Jobs
         where earlier.Final!.SubmittedAt < job.Final!.SubmittedAt && !earlier.Requeues.Any() && !seen.HadWrongClocks
-        let isRecreated = schedule.Changes.Any(change => change.Kind == ScheduleChangeKind.Delete
-            && earlier.Final!.SubmittedAt <= change.At && change.At <= job.Final!.SubmittedAt)
-        let gap = isRecreated ? TimeSpan.Zero : delay - seen.History.ClockTolerance
+        let gap = IsRecreatedBetween(earlier, job, schedule) ? TimeSpan.Zero : delay - seen.History.ClockTolerance
         where earlier.Runs.Exists(run => earlier.WasHeldBy(run) && job.Runs[0].Start - run.End < gap)
         select new Finding(
             $"The run {job.Id} started less than {delay} after {earlier.Id} had finished.",
@@ -34,6 +32,11 @@ internal static class ScheduleRules
         select new Finding(
             $"A definition of {schedule.Name} was not recorded, or could not be restored.",
             schedule.Describe().Append((call.Start, call.Describe())));
+
+    // The condition of the guarantee: a new schedule's first run is due immediately, unless it adopts a run.
+    private static bool IsRecreatedBetween(JobHistory earlier, JobHistory later, ScheduleHistory schedule) =>
+        schedule.Changes.Zip(schedule.Changes.Skip(1)).Any(pair => pair.First.Kind == ScheduleChangeKind.Delete
+            && earlier.Final!.FinishedAt <= pair.Second.At && pair.Second.At <= later.Final!.SubmittedAt);
 
     private static bool IsRestored(string revision, ScheduleResult result, Call call, ScheduleHistory schedule)
     {

@@ -310,8 +310,8 @@ internal sealed partial class ModelState
         }
 
         // A pending on-dead job belongs to the replaced outcome. One that was submitted is not submitted again.
-        var wasOwed = Owed.Remove((run.Seq, FollowUpKind.OnDead)) || NewlyOwed.Contains((run, FollowUpKind.OnDead));
-        var mayOweOnDead = run.IsLive || wasOwed;
+        var mayOweOnDead = Owed.Remove((run.Seq, FollowUpKind.OnDead))
+            || NewlyOwed.Contains((run, FollowUpKind.OnDead)) || run.IsLive;
         run.Batch?.AwaitsFollowUpOf.Remove(run);
         var isFailure = run.IsLive && state is RunState.Dead or RunState.Unknown;
         run.Queue.ConsecutiveFailures += isFailure ? 1 : 0;
@@ -331,9 +331,7 @@ internal sealed partial class ModelState
                 run.Queue.History.SucceededHours is > 0 and var succeeded ? succeeded : 24,
                 Math.Min(failed, successHours))
             : failed;
-        run.End = end;
-        run.Detail = detail;
-        run.ReplacedBy = replacedBy?.Seq ?? 0;
+        (run.End, run.Detail, run.ReplacedBy) = (end, detail, replacedBy?.Seq ?? 0);
         Finished.Add(run);
         if (run.Queue.IsNamespaceDeleted || opened is not null)
         {

@@ -11,8 +11,10 @@ public sealed class LongPollTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    [Fact]
-    public void An_abandoned_poll_that_arrives_late_does_not_release_a_running_job()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_abandoned_poll_that_arrives_late_does_not_release_a_running_job(bool changesLeader)
     {
         var store = new MemoryStore();
         using var leader = new FaultFreeLeader(ownStore: store);
@@ -27,11 +29,19 @@ public sealed class LongPollTests
         Task<V1.PollJobsResponse> PollAsync(bool isAbandoned) =>
             new LongPoll(parts.Replica, max: 1).RunAsync("test", hello, Second, new CancellationToken(isAbandoned));
 
+        var (seq, running) = (0L, new V1.LeasedJob());
         leader.Run(async () =>
         {
-            var seq = Assert.Single(await leader.SubmitAsync("default", "q", jobs: 1, type: "t"));
-            var running = Assert.Single((await PollAsync(isAbandoned: false)).Jobs);
+            seq = Assert.Single(await leader.SubmitAsync("default", "q", jobs: 1, type: "t"));
+            running = Assert.Single((await PollAsync(isAbandoned: false)).Jobs);
+        });
+        if (changesLeader)
+        {
+            leader.ChangeTerm();
+        }
 
+        leader.Run(async () =>
+        {
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => PollAsync(isAbandoned: true));
             await leader.PauseAsync(Second);
 

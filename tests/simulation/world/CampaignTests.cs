@@ -36,6 +36,18 @@ public sealed class CampaignTests
             Counts.Minima, minimum => minimum.PerHundred * seeds >= 200 && minimum.Of(counts) == 0);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void Black_box_seeds_violate_no_guarantee(ulong seed)
+    {
+        var report = Simulator.Simulation.Run(Case.BlackBoxOf(seed));
+
+        Assert.True(report.IsGreen, $"{report}\nWatch it: bin/simulator --black-box watch {seed}\n{report.Fault}");
+        Assert.NotEqual(0, report.Counts.Jobs);
+    }
+
     private static async Task<IEnumerable<string>> RangeElsewhereAsync(int seeds)
     {
         var program = Path.Combine(AppContext.BaseDirectory, "Sched.Tests.Simulator.dll");

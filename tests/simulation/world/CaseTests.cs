@@ -31,7 +31,7 @@ public sealed class CaseTests
         var read = Case.Read(path);
         File.Delete(path);
 
-        Assert.Equal(plan.Options, read.Options);
+        Assert.Equivalent(plan.Options, read.Options, strict: true);
         Assert.Equal(plan.Faults, read.Faults);
         Assert.Equal(plan.Operations, read.Operations);
     }

@@ -122,11 +122,13 @@ public sealed class PrefetchTests
             Assert.Equal("smtp down", job.Error);
         });
 
-    [Fact]
-    public void A_job_with_one_attempt_still_runs_after_it_was_prefetched_and_released_fifty_times() =>
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(2, 50)]
+    public void Prefetching_uses_no_attempt_and_leaves_out_jobs_with_one_attempt(int maxAttempts, int releases) =>
         Simulator.World.Play(async script =>
         {
-            var once = new JobRequest { Id = "once", Type = "once", Retry = new RetryPolicy { MaxAttempts = 1 } };
+            var once = new JobRequest { Id = "once", Type = "once", Retry = new() { MaxAttempts = maxAttempts } };
             var attempts = new List<int>();
             var options = script.WorkerOptions with { Slots = 1 };
             var slowStarted = new TaskCompletionSource();
@@ -158,14 +160,15 @@ public sealed class PrefetchTests
 
                 var job = await script.Client.GetAsync("once");
                 Assert.Equal((JobState.Ready, 0), (job.State, job.Attempts));
-                Assert.Equal(AttemptOutcome.Released, job.History[0].Outcome);
-                Assert.True(tokens.Add(job.History[0].FencingToken));
+                Assert.All(job.History, static lease => Assert.Equal(AttemptOutcome.Released, lease.Outcome));
+                tokens.UnionWith(job.History.Select(static lease => lease.FencingToken));
                 await script.Client.RescheduleAsync("once", TimeSpan.FromDays(1));
                 var ended = slowEnded;
                 (slowStarted, slowEnded) = (new TaskCompletionSource(), new TaskCompletionSource());
                 ended.SetResult();
             }
 
+            Assert.Equal(releases, tokens.Count);
             await script.Client.RescheduleAsync("once", TimeSpan.Zero);
             await script.WaitAsync(TimeSpan.FromSeconds(1));
             Assert.Equal(JobState.Succeeded, (await script.Client.GetAsync("once")).State);

@@ -48,7 +48,8 @@ internal sealed class RunInState : IDisposable
     [
         "due", "grant to another", "success", "retry", "fail", "snooze", "unsupported type", "cancel ack",
         "success with another token", "fail with another token", "success without a token",
-        "success of another session", "release", "release when started", "release with another token",
+        "success of another session", "success of the reopened session",
+        "release", "release when started", "release with another token",
         "expiry", "expiry when started", "lease deadline", "start deadline",
         "cancel", "cancel by force", "change due", "requeue", "requeue with a double run", "move", "delete",
     ];
@@ -73,7 +74,8 @@ internal sealed class RunInState : IDisposable
         "success with another token" => Ack(Other, AckType.Success),
         "fail with another token" => Ack(Other, AckType.Fail),
         "success without a token" => Ack(FencingToken.None, AckType.Success),
-        "success of another session" => Ack(Current, AckType.Success, Open()),
+        "success of another session" => Ack(Current, AckType.Success, Open(client: 8)),
+        "success of the reopened session" => Ack(Current, AckType.Success, Open()),
         "release" => Release(Current, []),
         "release when started" => Release(Current, [Current]),
         "release with another token" => Release(Other, []),
@@ -118,8 +120,8 @@ internal sealed class RunInState : IDisposable
 
     private ResultCode Ask(Command command) => Apply(command).Items[0].Code;
 
-    private uint Open() =>
-        (uint)Apply(new OpenSession(new SessionId(7, (ulong)_clockMs), "default", ["mail"], 15_000, "worker")).Number;
+    private uint Open(ulong client = 7) => (uint)Apply(
+        new OpenSession(new SessionId(client, (ulong)_clockMs), "default", ["mail"], 15_000, "worker")).Number;
 
     private void Submit(string state, string happening)
     {
