@@ -10,6 +10,8 @@ namespace Sched.Server.Monitors;
 /// </summary>
 internal static class InitialClusterTime
 {
+    private const int RetriesMax = 2;
+
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
     /// <summary>
@@ -23,6 +25,13 @@ internal static class InitialClusterTime
         var wall = node.Time.WallOffsetTicks();
         var others = peers.Others;
         var answers = await Task.WhenAll(others.Select(link => link.AskAsync(own, Timeout, CancellationToken.None)));
+
+        // One lost message must not leave the decision to a wrong clock.
+        for (var again = 0; again < RetriesMax && IsUndecided(node, peers); again++)
+        {
+            answers = await Task.WhenAll(others.Select(link => link.AskAsync(own, Timeout, CancellationToken.None)));
+        }
+
         var told = answers.OfType<NodeReport>().Append(own).MaxBy(
             static report => (report.ClockRewinds, report.ClusterTerm))!;
         if (told.ClusterTerm > 0)
@@ -60,4 +69,7 @@ internal static class InitialClusterTime
         var time = Math.Max(ClockVote.Decide(offsets) ?? known.Min(), log ?? long.MinValue);
         return time - log > ClusterTime.StepAtOnceMax.Ticks ? log : time;
     }
+
+    private static bool IsUndecided(Replica node, PeerTable peers) => ClockMonitor.AgreedTime(node.Time, peers) is null
+        && peers.Others.Any(static link => link.Clock.Reading is null);
 }

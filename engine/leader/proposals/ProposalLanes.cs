@@ -113,7 +113,7 @@ internal sealed partial class ProposalLanes : IDisposable
             _clock.Note(_options.AgreedTime()?.OffsetTicks);
         }
 
-        if (command is SubmitBlock block && (_clock.DatesFromMs ?? _clock.DelaysFromMs) is not null)
+        if (command is SubmitBlock block && NeedsRightTimes(block.Jobs))
         {
             // Split the block into individual jobs, because due times may need adjusting while the clock is being
             // corrected.
@@ -179,6 +179,10 @@ internal sealed partial class ProposalLanes : IDisposable
     }
 
     public void Dispose() => _pause.Dispose();
+
+    private bool NeedsRightTimes(JobBlock jobs) => jobs.DueIsDelay
+        ? _clock.DelaysFromMs is not null && (jobs.DueMs > 0 || !jobs.Later.IsEmpty)
+        : _clock.DatesFromMs is not null;
 
     // While cluster time is known to be wrong, adjusts due times so that jobs do not run early after the clock is
     // corrected. Content hashes stay unchanged, so retried submits are still deduplicated.

@@ -12,6 +12,9 @@ internal sealed class LeaderClock(TimeProvider time)
     // Maximum slew rate in ppm. Quartz clocks drift by less than 100 ppm, so slewing always catches up.
     private const long SlewPerMillion = 500;
 
+    // A smaller lag can shorten a delay by that amount. It is within the accuracy of clocks that NTP synchronizes.
+    private const long IgnoredLagTicks = 100 * TimeSpan.TicksPerMillisecond;
+
     private long _readAt;
     private ClockReading _right;
     private long? _agreedOffset;
@@ -48,7 +51,7 @@ internal sealed class LeaderClock(TimeProvider time)
     /// from this time, so that the jobs do not run early when cluster time catches up.
     /// </summary>
     public long? DelaysFromMs =>
-        _agreedOffset is { } agreed && agreed - OffsetTicks > ClusterTime.SlightError.Ticks
+        _agreedOffset is { } agreed && agreed - OffsetTicks > IgnoredLagTicks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
 

@@ -120,6 +120,27 @@ public sealed class ClusterTimeTests : IDisposable
         Assert.Equal(2, worker.Started.Count);
     }
 
+    [Theory]
+    [InlineData(900)]
+    [InlineData(60_000)]
+    public void A_snooze_is_not_cut_short_by_a_forward_jump(int lagMs)
+    {
+        _leader.ClocksAhead = TimeSpan.FromMilliseconds(lagMs);
+        _leader.ChangeTerm();
+        FixedDurationWorker worker = null!;
+        _leader.Run(async () =>
+        {
+            worker = await _leader.OpenAsync(
+                "default", "mail", slots: 1, prefetch: 0, TimeSpan.FromMilliseconds(1), ackOf: _ => AckType.Snooze);
+            await _leader.SubmitAsync("default", "mail", 1);
+            await _leader.PauseAsync(TimeSpan.FromMilliseconds(50));
+        });
+        _leader.FollowClocks(TimeSpan.FromMilliseconds(Math.Max(lagMs, 1_001)));
+        _leader.Run(() => _leader.PauseAsync(TimeSpan.FromMilliseconds(1_500)));
+
+        Assert.InRange((worker.Starts[1].At - worker.Starts[0].At).TotalMilliseconds, 890, 1_100);
+    }
+
     [Fact]
     public void A_clock_accepted_by_an_operator_is_followed()
     {
