@@ -37,16 +37,11 @@ internal sealed class OccurrencePlanHandler(
         }
 
         ref var row = ref schedules[slot];
-        if (row.Revision != step.Revision || zonesOfStep != zones.File.Number
+        var precedesPause = row.IsSettling && step.Occurrences.Length > 0;
+        if (precedesPause || row.Revision != step.Revision || zonesOfStep != zones.File.Number
             || (step.Calendar?.Revision ?? 0) != (schedules.Calendars.Of(in row)?.Revision ?? 0)
             || !Continues(in row, in step) || !IsInOrder(in row, in step))
         {
-            return ResultCode.RevisionConflict;
-        }
-
-        if (row.IsSettling && step.Occurrences.Length > 0)
-        {
-            // The step was computed before the pause.
             return ResultCode.RevisionConflict;
         }
 

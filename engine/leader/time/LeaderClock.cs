@@ -15,6 +15,9 @@ internal sealed class LeaderClock(TimeProvider time)
     // A smaller lag can shorten a delay by that amount. It is within the accuracy of clocks that NTP synchronizes.
     private const long IgnoredLagTicks = 100 * TimeSpan.TicksPerMillisecond;
 
+    // Each leader change can lose a network delay. A larger lag is more likely an error of this node's wall clock.
+    private const long PlausibleLagTicks = 10 * TimeSpan.TicksPerSecond;
+
     private long _readAt;
     private ClockReading _right;
     private long? _agreedOffset;
@@ -42,16 +45,20 @@ internal sealed class LeaderClock(TimeProvider time)
     /// </summary>
     public TimeSpan Error => IsRightKnown && !IsPaused ? new TimeSpan(_right.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
 
+    private long? PlausibleWallOffset =>
+        time.WallOffsetTicks() is var wall && wall - OffsetTicks <= PlausibleLagTicks ? wall : null;
+
     // How far this clock is ahead of the members' agreed time, minus the measurement uncertainty. Otherwise network
     // delay could slow the clock, and slewing takes 2,000 ms to regain each lost millisecond.
     private long ExcessTicks => Math.Max(0, -Error.Ticks - _right.UncertaintyTicks);
 
     /// <summary>
     /// The time that the members agree on, if this clock lags behind it; otherwise null. New jobs' delays are measured
-    /// from this time, so that the jobs do not run early when cluster time catches up.
+    /// from this time, so that the jobs do not run early when cluster time catches up. Without an agreed time, this
+    /// node's wall clock applies if it is only a few seconds ahead.
     /// </summary>
     public long? DelaysFromMs =>
-        _agreedOffset is { } agreed && agreed - OffsetTicks > IgnoredLagTicks
+        (_agreedOffset ?? PlausibleWallOffset) is { } agreed && agreed - OffsetTicks > IgnoredLagTicks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
 

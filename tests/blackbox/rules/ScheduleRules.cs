@@ -16,7 +16,9 @@ internal static class ScheduleRules
         from earlier in schedule.Jobs
         where earlier.Final!.SubmittedAt < job.Final!.SubmittedAt && !earlier.Requeues.Any() && !seen.HadWrongClocks
         let gap = IsRecreatedBetween(earlier, job, schedule) ? TimeSpan.Zero : delay - seen.History.ClockTolerance
-        where earlier.Runs.Exists(run => earlier.WasHeldBy(run) && job.Runs[0].Start - run.End < gap)
+        let start = job.Runs[0].Start
+        where earlier.Runs.Exists(run => earlier.WasHeldBy(run)
+            && (start < run.End || (start - run.End < gap && !(start - FinishedAt(earlier) >= gap))))
         select new Finding(
             $"The run {job.Id} started less than {delay} after {earlier.Id} had finished.",
             job.Describe().Concat(earlier.Describe()).Concat(schedule.Describe()));
@@ -32,6 +34,9 @@ internal static class ScheduleRules
         select new Finding(
             $"A definition of {schedule.Name} was not recorded, or could not be restored.",
             schedule.Describe().Append((call.Start, call.Describe())));
+
+    // The delay counts from this time, which precedes the handler's end if cluster time was behind.
+    private static DateTimeOffset? FinishedAt(JobHistory job) => job.Final!.FinishedAt?.ToDateTimeOffset();
 
     // The condition of the guarantee: a new schedule's first run is due immediately, unless it adopts a run.
     private static bool IsRecreatedBetween(JobHistory earlier, JobHistory later, ScheduleHistory schedule) =>

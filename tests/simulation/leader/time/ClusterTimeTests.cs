@@ -135,10 +135,10 @@ public sealed class ClusterTimeTests : IDisposable
             await _leader.SubmitAsync("default", "mail", 1);
             await _leader.PauseAsync(TimeSpan.FromMilliseconds(50));
         });
-        _leader.FollowClocks(TimeSpan.FromMilliseconds(Math.Max(lagMs, 1_001)));
+        _leader.FollowClocks(TimeSpan.FromMilliseconds(Math.Max(lagMs, 1_050)));
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromMilliseconds(1_500)));
 
-        Assert.InRange((worker.Starts[1].At - worker.Starts[0].At).TotalMilliseconds, 890, 1_100);
+        Assert.InRange((worker.Starts[1].At - worker.Starts[0].At).TotalMilliseconds, 840, 1_100);
     }
 
     [Fact]
