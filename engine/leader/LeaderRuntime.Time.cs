@@ -98,7 +98,11 @@ public sealed partial class LeaderRuntime
             await Task.Delay(_options.RetryDelay, _time);
         }
 
-        return await _lanes.ProposeAsync(caller, new StepTime(_clock.RightMs()));
+        var stepped = await _lanes.ProposeAsync(caller, new StepTime(_clock.RightMs()));
+
+        // The timer for the next due job was set before the jump.
+        _timeAdvancer.LookAgain();
+        return stepped;
     }
 
     // Corrects cluster time through a log entry. The leader's clock jumps only once that entry is applied, so that

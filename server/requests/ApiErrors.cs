@@ -173,7 +173,7 @@ internal static class ApiErrors
     /// <summary>The job cannot run again because another unfinished job holds its unique key.</summary>
     public static ApiError UniqueKeyTaken(string id) => new(
         StatusCode.AlreadyExists, ErrorReason.UniqueConflict,
-        $"A job with the same unique key as '{id}' has not finished yet. Wait for it to finish, then retry.",
+        $"A job with the same unique key as '{id}' has not finished yet. Wait for it, or cancel one of the two.",
         ("id", id));
 
     /// <summary>A schedule change cannot be undone because the schedule was modified again later.</summary>

@@ -3,6 +3,7 @@ using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
+using Sched.Server.Requests;
 using Sched.V1;
 using Sched.Wire.Format;
 using LeaseNotice = Sched.Engine.LeaseNotice;
@@ -34,13 +35,21 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
         string client, WorkerHello hello, TimeSpan wait, CancellationToken cancelled)
     {
         var epochUnixMs = await node.EpochUnixMsAsync(cancelled);
+        ThrowIfOtherQueue(hello);
         _session = await node.Runtime.OpenWorkerAsync(client, hello, this);
-        _session.Credit(hello.HeldTokens.Length - _session.LostTokens.Count + max, prefetch: 0, BytesMax);
         PollJobsResponse? answer = null;
         try
         {
-            await WaitAsync(wait, TimeSpan.FromMilliseconds(hello.TtlMs / 3), cancelled);
+            // A concurrent poll may have opened the session in the meantime.
+            ThrowIfOtherQueue(hello);
+            _session.Credit(hello.HeldTokens.Length - _session.LostTokens.Count + max, prefetch: 0, BytesMax);
+            await WaitAsync(wait, TimeSpan.FromMilliseconds(_session.TtlMs / 3), cancelled);
             cancelled.ThrowIfCancellationRequested();
+            if (_session.IsExpiring)
+            {
+                _blocks.Clear();
+            }
+
             answer = _end == DisconnectReason.NotLeader ? throw new NotLeaderException() : new PollJobsResponse
             {
                 Jobs = { _blocks.SelectMany(block => block.Runs.Select(run => Of(run, block, epochUnixMs))) },
@@ -61,7 +70,7 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
                 _blocks.ForEach(GiveBack);
             }
 
-            _ = LeaveAsync(_session, hello.IsForOneTake && answer is not { Jobs.Count: > 0 });
+            _ = LeaveAsync(_session);
         }
     }
 
@@ -104,6 +113,12 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
         _hasNews.TrySetResult();
     }
 
+    private void ThrowIfOtherQueue(WorkerHello hello) => ApiErrors.ThrowIf(
+        hello.NewId is { } id && node.QueuesOf(id) is [var (space, queue), ..]
+        && (space, queue) != (hello.Namespace, hello.Queues[0])
+            ? ApiErrors.InvalidField("session", $"it polls queue '{queue}'. Use a different UUID for each queue.")
+            : null);
+
     // Waits for jobs, sending keepalives so that the session does not expire.
     private async Task WaitAsync(TimeSpan wait, TimeSpan aliveEvery, CancellationToken cancelled)
     {
@@ -131,7 +146,7 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
     }
 
     /// <summary>Detaches from the session, after waiting for jobs that were in transit when the poll ended.</summary>
-    private async Task LeaveAsync(SessionConnection session, bool isForOneTake)
+    private async Task LeaveAsync(SessionConnection session)
     {
         try
         {
@@ -139,15 +154,10 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
             {
                 await node.Runtime.BarrierAsync(CancellationToken.None);
             }
-
-            if (isForOneTake)
-            {
-                await session.GoodbyeAsync();
-            }
         }
         catch (Exception error) when (error is NotLeaderException or CommitUnknownException or OverloadedException)
         {
-            // Ignore the error. The session is left open and expires when its TTL runs out.
+            // Jobs that are still in transit return to their queue when the session expires.
         }
         finally
         {

@@ -41,7 +41,6 @@ internal sealed partial class WorkerEndpoint
         var http = context.GetHttpContext();
         return node.Scheduler.RunAsync(async () =>
         {
-            ApiErrors.ThrowIf(ErrorOfSession(request, space));
             try
             {
                 return await new LongPoll(node, Math.Max(1, request.Max))
@@ -154,13 +153,6 @@ internal sealed partial class WorkerEndpoint
 
     // A session is bound to its queue. Without this check, a worker would get jobs from a queue that it did not
     // request.
-    private ApiError? ErrorOfSession(PollJobsRequest request, string space) =>
-        IdOf(request.Session) is { } id
-            && node.QueuesOf(id) is [var (known, queue), ..] && (known, queue) != (space, request.Queue)
-            ? ApiErrors.InvalidField(
-                "session", $"it polls queue '{queue}'. Use a different UUID for each queue.")
-            : null;
-
     private ApiError? ErrorOf(SessionId session, Principal principal) => node.QueuesOf(session)
         .Where(own => !principal.MayTakeFrom(own.Space, own.Queue))
         .Select(own => AuthErrors.NotYourQueue(principal.Name, own.Space, own.Queue))

@@ -27,6 +27,9 @@ public sealed class SessionConnection
 
     public long TtlMs => _session.TtlMs;
 
+    /// <summary>Whether the expiry was proposed. It treats jobs that start from now on as unstarted.</summary>
+    public bool IsExpiring => _session.IsExpiring;
+
     public bool Resumed { get; init; }
 
     /// <summary>The fencing tokens of leases that the worker claimed on connecting but no longer holds.</summary>
@@ -154,6 +157,7 @@ public sealed class SessionConnection
         if (IsCurrent)
         {
             _tracker.Detach(_session);
+            _tracker.CloseIfDone(_session);
         }
     }
 

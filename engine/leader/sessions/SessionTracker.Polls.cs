@@ -92,6 +92,15 @@ internal sealed partial class SessionTracker
         return true;
     }
 
+    /// <summary>Closes a single-use session once it has neither an open poll nor a running job.</summary>
+    public void CloseIfDone(LiveSession session)
+    {
+        if (session is { IsForOneTake: true, IsExpiring: false, Connection: null } && MarksOf(session).Length == 0)
+        {
+            _own.Watch(EndAsync(session, DisconnectReason.Goodbye));
+        }
+    }
+
     // Returns the session's numeric ID; 0 if there is no such session.
     private uint NumberOf(SessionId id) =>
         _host.Read(engine => engine.Sessions.TryFind(id, out var number) ? number : 0);
@@ -104,9 +113,6 @@ internal sealed partial class SessionTracker
         }
 
         session.LastSeenAt = _time.GetTimestamp();
-        if (session is { IsForOneTake: true, IsExpiring: false } && LeasesOf(session).Leases.Count == 0)
-        {
-            _own.Watch(EndAsync(session, DisconnectReason.Goodbye));
-        }
+        CloseIfDone(session);
     }
 }

@@ -19,6 +19,7 @@ internal sealed partial class SessionTracker
         session.LastSeenAt = _time.GetTimestamp();
         (session.Address, session.DeclaredSlots) = (hello.Address ?? caller, hello.DeclaredSlots);
         (session.Types, session.IsWithoutStream) = (hello.Types, hello.IsWithoutStream);
+        session.IsForOneTake = hello.IsForOneTake;
 
         // A polling worker starts every job that it receives, and any earlier poll may have delivered these.
         session.Started.UnionWith(hello.IsWithoutStream ? held : hello.StartedTokens.Where(held.Contains));

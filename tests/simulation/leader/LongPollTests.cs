@@ -1,5 +1,8 @@
+using Grpc.Core;
 using Sched.Engine;
 using Sched.Leader;
+using Sched.Server.Membership;
+using Sched.Server.Peers;
 using Sched.Server.Workers;
 using Sched.Testing;
 using Sched.Tests.Simulation.Alerts;
@@ -7,46 +10,130 @@ using Xunit;
 
 namespace Sched.Tests.Simulation.Leader;
 
-public sealed class LongPollTests
+public sealed class LongPollTests : IDisposable
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly SessionId Session = new(1, 2);
+
+    private static readonly WorkerHello Hello =
+        new("default", ["q"], "w", "", 10_000, SessionIds.TextOf(Session), [], [])
+        {
+            NewId = Session,
+            IsWithoutStream = true,
+        };
+
+    private readonly FaultFreeLeader _leader;
+    private readonly Replica _replica;
+    private readonly PeerTable _peers;
+
+    public LongPollTests()
+    {
+        var store = new MemoryStore();
+        _leader = new FaultFreeLeader(ownStore: store);
+        var parts = AlertingCluster.NewNode(_leader, store, ["n1"]);
+        (_replica, _peers) = (parts.Replica, parts.Peers);
+    }
+
+    public void Dispose()
+    {
+        _peers.Dispose();
+        _leader.Dispose();
+    }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public void An_abandoned_poll_that_arrives_late_does_not_release_a_running_job(bool changesLeader)
     {
-        var store = new MemoryStore();
-        using var leader = new FaultFreeLeader(ownStore: store);
-        var parts = AlertingCluster.NewNode(leader, store, ["n1"]);
-        using var peers = parts.Peers;
-        var session = new SessionId(1, 2);
-        var hello = new WorkerHello("default", ["q"], "w", "", 60_000, SessionIds.TextOf(session), [], [])
-        {
-            NewId = session,
-            IsWithoutStream = true,
-        };
-        Task<V1.PollJobsResponse> PollAsync(bool isAbandoned) =>
-            new LongPoll(parts.Replica, max: 1).RunAsync("test", hello, Second, new CancellationToken(isAbandoned));
-
-        var (seq, running) = (0L, new V1.LeasedJob());
-        leader.Run(async () =>
-        {
-            seq = Assert.Single(await leader.SubmitAsync("default", "q", jobs: 1, type: "t"));
-            running = Assert.Single((await PollAsync(isAbandoned: false)).Jobs);
-        });
+        var running = StartJob(Hello);
         if (changesLeader)
         {
-            leader.ChangeTerm();
+            _leader.ChangeTerm();
         }
 
-        leader.Run(async () =>
-        {
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => PollAsync(isAbandoned: true));
-            await leader.PauseAsync(Second);
+        _leader.Run(() => Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => PollAsync(Hello, Second, isAbandoned: true)));
 
-            var run = leader.Read(engine => engine.Runs.FindStarted(seq));
-            Assert.Equal((RunState.Leased, running.FencingToken), (run?.State, run?.Token.Value));
+        AssertStillLeased(running);
+    }
+
+    [Fact]
+    public void A_single_use_session_is_closed_only_after_its_last_ack()
+    {
+        var once = Hello with { IsForOneTake = true };
+        var running = StartJob(once);
+
+        _leader.Run(() => PollAsync(once with { HeldTokens = [running.Token.Value] }, Second));
+        AssertStillLeased(running);
+
+        _leader.Run(() => SucceedAsync(running));
+        _leader.Run(() => _leader.PauseAsync(Second));
+        Assert.Equal(0, _leader.Read(static engine => engine.Sessions.Open.Count()));
+    }
+
+    [Fact]
+    public void An_ack_does_not_close_a_single_use_session_under_an_open_poll()
+    {
+        var once = Hello with { IsForOneTake = true };
+        var first = StartJob(once);
+        RunRef second = default;
+
+        _leader.Run(async () =>
+        {
+            var poll = PollAsync(once with { HeldTokens = [first.Token.Value] }, 5 * Second);
+            await _leader.PauseAsync(Second);
+            await SucceedAsync(first);
+            var seq = Assert.Single(await _leader.SubmitAsync("default", "q", jobs: 1, type: "t"));
+            second = new RunRef(seq, new FencingToken(Assert.Single((await poll).Jobs).FencingToken));
         });
+
+        AssertStillLeased(second);
+    }
+
+    [Fact]
+    public void A_waiting_poll_renews_the_session_by_the_ttl_of_its_first_poll()
+    {
+        var running = StartJob(Hello);
+
+        _leader.Run(() => PollAsync(Hello with { TtlMs = 300_000, HeldTokens = [running.Token.Value] }, 20 * Second));
+
+        AssertStillLeased(running);
+    }
+
+    [Fact]
+    public void Concurrent_first_polls_cannot_share_a_session_between_queues() => _leader.Run(async () =>
+    {
+        await _leader.SubmitAsync("default", "q", jobs: 1, type: "t");
+        var first = PollAsync(Hello, Second);
+
+        var error = await Assert.ThrowsAsync<RpcException>(() => PollAsync(Hello with { Queues = ["other"] }, Second));
+
+        Assert.Equal(StatusCode.InvalidArgument, error.StatusCode);
+        await first;
+    });
+
+    private Task<V1.PollJobsResponse> PollAsync(WorkerHello hello, TimeSpan wait, bool isAbandoned = false) =>
+        new LongPoll(_replica, max: 1).RunAsync("test", hello, wait, new CancellationToken(isAbandoned));
+
+    private async Task SucceedAsync(RunRef run) => Assert.Equal(
+        ResultCode.Done,
+        await _leader.Runtime.AckAsync(Session, new AckItem(run.Seq, run.Token, AckType.Success, default)));
+
+    private RunRef StartJob(WorkerHello hello)
+    {
+        RunRef run = default;
+        _leader.Run(async () =>
+        {
+            var seq = Assert.Single(await _leader.SubmitAsync("default", "q", jobs: 1, type: "t"));
+            run = new RunRef(seq, new FencingToken(Assert.Single((await PollAsync(hello, Second)).Jobs).FencingToken));
+        });
+        return run;
+    }
+
+    private void AssertStillLeased(RunRef running)
+    {
+        _leader.Run(() => _leader.PauseAsync(Second));
+        var run = _leader.Read(engine => engine.Runs.FindStarted(running.Seq));
+        Assert.Equal((RunState.Leased, running.Token), (run?.State, run?.Token));
     }
 }

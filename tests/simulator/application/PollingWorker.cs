@@ -58,6 +58,7 @@ internal sealed class PollingWorker(World world, Process process, History histor
                 Wait = Duration.FromTimeSpan(PollWait),
                 SessionTtl = Duration.FromTimeSpan(SessionTtl),
                 HeldLeases = { held.Keys },
+                Once = queue == Queues.Continue,
             };
             if (!world.IsHealed && _random.Happens(1, 3))
             {

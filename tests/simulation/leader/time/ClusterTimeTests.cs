@@ -136,7 +136,7 @@ public sealed class ClusterTimeTests : IDisposable
             await _leader.PauseAsync(TimeSpan.FromMilliseconds(50));
         });
         _leader.FollowClocks(TimeSpan.FromMilliseconds(Math.Max(lagMs, 1_050)));
-        _leader.Run(() => _leader.PauseAsync(TimeSpan.FromMilliseconds(1_500)));
+        _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(3)));
 
         Assert.InRange((worker.Starts[1].At - worker.Starts[0].At).TotalMilliseconds, 840, 1_100);
     }
