@@ -93,6 +93,9 @@ public sealed partial class SchedClient
         });
     }
 
+    internal static bool CanBeDiscarded(PreparedOperation operation) => TryParse(operation) is V1.JobSpec job
+        && Messages.ToUnique(job.Unique) is { OnConflict: UniqueConflict.Reject or UniqueConflict.ReturnExisting };
+
     private static void CheckPayload(JobRequest request)
     {
         if (request.Payload.Length > PayloadBytesMax)

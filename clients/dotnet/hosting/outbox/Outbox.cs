@@ -16,6 +16,12 @@ namespace Sched.Hosting;
 internal sealed class Outbox(
     SchedClient client, SchedOptions settings, IServiceScopeFactory scopes, TimeProvider time) : IDisposable
 {
+    // How far the application's clock may be ahead of the cluster's before a start deadline changes a key's order.
+    private static readonly TimeSpan ClockSkewMax = TimeSpan.FromSeconds(2);
+
+    // Extending a longer start deadline could exceed the cluster's limit of a year.
+    private static readonly TimeSpan ExtendedDeadlineMax = TimeSpan.FromDays(364);
+
     public IReadOnlyList<OutboxDatabase> Databases { get; } =
         [.. (settings.Outbox?.GetInvocationList() ?? []).Select(
             connect => new OutboxDatabase((Func<IServiceProvider, DbConnection>)connect, scopes, NamespaceOf(client)))];
@@ -251,10 +257,22 @@ internal sealed class Outbox(
 
     // Sets an absolute due time on a job with a delay or start deadline, so that time spent in the outbox does not
     // extend them. Other jobs get their due time from the cluster, so a skewed local clock cannot delay them.
-    private JobRequest CountFromNow(JobRequest job) =>
-        job.Due is null && (job.Delay ?? job.StartDeadline) is not null
-            ? job with { Due = time.GetUtcNow() + (job.Delay ?? default), Delay = null }
-            : job;
+    private JobRequest CountFromNow(JobRequest job) => job switch
+    {
+        { Due: not null } => job,
+        { Delay: { Ticks: > 0 } delay } => job with { Due = time.GetUtcNow() + delay, Delay = null },
+        { StartDeadline: null } => job,
+
+        // The key's next job would overtake a job that is not yet due on arrival. So the due time is backdated, and
+        // the start deadline is extended to end at the same time.
+        { Key: not null, StartDeadline: { Ticks: > 0 } deadline } => job with
+        {
+            Due = time.GetUtcNow() - ClockSkewMax,
+            Delay = null,
+            StartDeadline = deadline < ExtendedDeadlineMax ? deadline + ClockSkewMax : deadline,
+        },
+        _ => job with { Due = time.GetUtcNow(), Delay = null },
+    };
 
     // Changes the unique-key conflict mode from Replace to Latest. The cluster rejects Replace while the existing job
     // is running, and after the commit there is no caller to handle that error. With Latest, the new job waits for the

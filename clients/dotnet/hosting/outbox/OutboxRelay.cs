@@ -103,7 +103,7 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
             _hasBegun = true;
             (count, after, delay) = (count + page.Settled, page.LastPosition, page.Delay ?? delay);
         }
-        while (page.IsFull && (delay is null ? page.Settled < OutboxSql.RowsPerReadMax : IsOutOfCapacity(delay)));
+        while (page.HasMore && (delay is null ? page.Settled < OutboxSql.RowsPerReadMax : IsOutOfCapacity(delay)));
 
         return (count, delay);
     }
@@ -123,10 +123,22 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
         // A row that was not accepted stops its fairness key's rows in the later rounds.
         var (sent, delays, stopped) = (0, new List<SchedException>(), new HashSet<string?>(StringComparer.Ordinal));
+        var (discarding, mustCommit) = (new HashSet<string?>(StringComparer.Ordinal), false);
         foreach (var round in await _order.PlanRoundsAsync(table, rows, cancellationToken))
         {
             var open = round.Where(row => !stopped.Contains(row.OrderHash)).ToList();
+
+            // After a crash, a discarded row would be sent again, and could be accepted after its successors. So its
+            // deletion is committed first, and the page is read again.
+            mustCommit = open.Exists(row => discarding.Contains(row.OrderHash));
+            if (mustCommit)
+            {
+                break;
+            }
+
             var failures = await SubmitAsync(table, open, cancellationToken);
+            discarding.UnionWith(
+                open.Where(static row => row.Operation.CanBeDiscarded).Select(static row => row.OrderHash));
             stopped.UnionWith(failures.Select(static failure => failure.Row.OrderHash));
             delays.AddRange(failures.Select(static failure => failure.Error).Where(static error => !IsFinal(error)));
             sent += open.Count;
@@ -134,8 +146,8 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
 
         return new Page(
             sent - delays.Count,
-            rows[^1].Position,
-            rows.Count == OutboxSql.RowsPerReadMax,
+            mustCommit ? after : rows[^1].Position,
+            mustCommit || rows.Count == OutboxSql.RowsPerReadMax,
             delays.Find(static error => !IsOutOfCapacity(error)) ?? delays.FirstOrDefault());
     }
 
@@ -246,13 +258,14 @@ internal sealed partial class OutboxRelay(OutboxDatabase database, SchedClient c
         await Task.Delay(time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>The outcome of one read. A row is settled once it is deleted or marked as rejected.</summary>
-    private readonly record struct Page(int Settled, long LastPosition, bool IsFull, SchedException? Delay);
+    private readonly record struct Page(int Settled, long LastPosition, bool HasMore, SchedException? Delay);
 
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Error,
-            "The cluster rejected outbox job '{Id}': {Why} The job stays in the table sched_outbox, and is "
-            + "submitted again at the next application startup. In an ordered queue, it blocks its fairness key.")]
+            "The cluster rejected outbox job '{Id}': {Why} The job stays in the table sched_outbox. Unless it reuses "
+            + "an ID, it is submitted again at the next application startup, and blocks its fairness key in an "
+            + "ordered queue.")]
         public static partial void Rejected(ILogger logger, string id, string why);
 
         [LoggerMessage(2, LogLevel.Warning,

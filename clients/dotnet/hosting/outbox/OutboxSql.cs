@@ -36,8 +36,8 @@ internal sealed record OutboxSql
     private const string KeyVersion = "(SELECT version FROM sched_outbox_versions WHERE key_hash = @key)";
 
     // Leaves out jobs that were rejected for reusing a job ID. Retrying those would succeed once the original job's
-    // retention expires, and would run the job a second time.
-    private const string Retryable = "WHERE namespace = @namespace AND rejected NOT LIKE 'JOB_ID_REUSED%'";
+    // retention expires, and would run the job a second time. As they are never sent again, they block no other row.
+    private const string IsRetryable = "rejected NOT LIKE 'JOB_ID_REUSED%'";
 
     /// <summary>Creates the tables. Users can also run it manually; see docs/develop/outbox.md.</summary>
     public required string Tables { get; init; }
@@ -108,7 +108,8 @@ internal sealed record OutboxSql
     /// Reads the positions of the rejected rows to retry. Like <see cref="Read"/>, it never waits for a row lock while
     /// it holds another.
     /// </summary>
-    public string ReadRejected => $"SELECT position FROM sched_outbox {Lock.Hint} {Retryable} {Lock.Clause}";
+    public string ReadRejected =>
+        $"SELECT position FROM sched_outbox {Lock.Hint} WHERE namespace = @namespace AND {IsRetryable} {Lock.Clause}";
 
     /// <summary>The text before and after a query's columns and clauses that limits its rows.</summary>
     public (string Before, string After) Limit { get; init; } = ("", $"LIMIT {RowsPerReadMax}");
@@ -148,8 +149,8 @@ internal sealed record OutboxSql
     /// <summary>SQL that runs before <see cref="Read"/> and <see cref="ReadVersion"/>. Default: empty.</summary>
     public string BeforeRead { get; init; } = "";
 
-    /// <summary>Reads the committed version of <c>@key</c>, or 0 if it has none.</summary>
-    public string ReadVersion => $"{BeforeRead} SELECT COALESCE({KeyVersion}, 0)";
+    /// <summary>Reads the ID and version of the last committed operation on <c>@key</c>.</summary>
+    public string ReadVersion => $"{BeforeRead} {ReadLastOperation}";
 
     /// <summary>Reads a namespace's oldest rows after position <c>@after</c> that are ready or superseded.</summary>
     public string Read => $"""
@@ -361,7 +362,7 @@ internal sealed record OutboxSql
     // A row is free again as soon as the rejected row that blocked it is deleted or retried.
     private string IsBlocked => $"""
         (blocked_by IS NOT NULL AND EXISTS (SELECT 1 FROM sched_outbox blocker {ReadHint}
-            WHERE blocker.position = sched_outbox.blocked_by AND blocker.rejected IS NOT NULL))
+            WHERE blocker.position = sched_outbox.blocked_by AND blocker.{IsRetryable}))
         """;
 
     /// <summary>
@@ -373,7 +374,7 @@ internal sealed record OutboxSql
     public string ReadEarlier(long[] page, int hashes) => $"""
         SELECT order_hash, MIN(position), COALESCE(MIN(CASE WHEN rejected IS NOT NULL THEN position END), 0)
         FROM sched_outbox {ReadAllHint}
-        WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)})
+        WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)}) AND (rejected IS NULL OR {IsRetryable})
         AND order_hash IN ({string.Join(',', Enumerable.Range(0, hashes).Select(static i => $"@order{i}"))})
         GROUP BY order_hash
         """;

@@ -91,9 +91,14 @@ internal sealed class OutboxTable(
             ? (row[0] as string, Number(row[1]))
             : default;
 
-    /// <summary>Returns a key's committed version; 0 if it has none.</summary>
-    public async Task<long> ReadVersionAsync(string keyHash, CancellationToken cancellationToken) =>
-        Number((await QueryAsync(_sql.ReadVersion, cancellationToken, ("@key", keyHash)))[0][0]);
+    /// <summary>
+    /// Returns a key's committed version. Returns 0 if it has none, or if its last operation has the job's ID: the
+    /// cluster rejects a repeated ID, so a repeat must not supersede the job.
+    /// </summary>
+    public async Task<long> ReadVersionAsync(string keyHash, string jobId, CancellationToken cancellationToken) =>
+        await QueryAsync(_sql.ReadVersion, cancellationToken, ("@key", keyHash)) is [var row] && (string)row[0] != jobId
+            ? Number(row[1])
+            : 0;
 
     /// <summary>
     /// Reads the oldest rows after a position that are ready or superseded, and locks them if the dialect uses row

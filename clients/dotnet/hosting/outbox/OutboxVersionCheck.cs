@@ -39,7 +39,7 @@ internal sealed class OutboxVersionCheck(Outbox outbox)
         try
         {
             var committed = await Task.WhenAll(DatabasesOf(schema).Select(database =>
-                    database.UseAsync(table => table.ReadVersionAsync(key, cancellationToken), cancellationToken)))
+                    database.UseAsync(table => table.ReadVersionAsync(key, id, cancellationToken), cancellationToken)))
                 .WaitAsync(cancellationToken);
             return committed.Max() > version
                 ? JobResult.Cancel("SUPERSEDED: a later operation on the job's unique key was committed.")

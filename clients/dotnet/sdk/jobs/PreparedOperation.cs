@@ -13,4 +13,10 @@ public sealed record PreparedOperation(ReadOnlyMemory<byte> Bytes, long Version 
     /// of the job's content. Other operations ignore them. Default: none.
     /// </summary>
     public IReadOnlyDictionary<string, string>? Headers { get; init; }
+
+    /// <summary>
+    /// Whether the operation is a job that the cluster discards if its unique key is in use. The cluster keeps no
+    /// record of a discarded job, so it may accept the job when it is sent again.
+    /// </summary>
+    public bool CanBeDiscarded => SchedClient.CanBeDiscarded(this);
 }

@@ -51,6 +51,22 @@ public sealed partial class OutboxTests
         Assert.InRange(versions[0], 1, versions[1] - 3);
     }
 
+    [Theory]
+    [InlineData("first", null)]
+    [InlineData("FIRST", JobResultKind.Cancel)]
+    public void A_later_set_supersedes_a_job_only_if_it_has_another_ID(string laterId, JobResultKind? expected)
+    {
+        using var shop = Start();
+        Commit(shop, static jobs => jobs.Set("a", new OrderPlaced(1), change: static job => job with { Id = "first" }));
+        var first = JobContext.ForTest(id: "first", headers: RelayOne(shop).Headers);
+        Commit(shop, jobs => jobs.Set("a", new OrderPlaced(1), change: job => job with { Id = laterId }));
+        var check = new OutboxVersionCheck(shop.Get<Outbox>());
+
+        var result = shop.Pump.RunHere(() => check.CheckAsync(first, TestContext.Current.CancellationToken).AsTask());
+
+        Assert.Equal(expected, result?.Kind);
+    }
+
     [Fact]
     public void A_rejected_job_that_outlived_a_cancel_is_not_retried_at_startup()
     {

@@ -1,9 +1,11 @@
 using Grpc.Core;
+using Microsoft.Data.Sqlite;
 using Sched.Hosting;
 using Sched.Sdk;
 using Sched.Tests.Fakes;
 using Sched.V1;
 using Xunit;
+using UniqueConflict = Sched.Sdk.UniqueConflict;
 
 namespace Sched.Tests.Hosting;
 
@@ -68,6 +70,118 @@ public sealed partial class OutboxTests
 
         Assert.Equal(3, Relay(shop));
         Assert.Equal(["1", "3"], requests);
+    }
+
+    [Fact]
+    public void A_job_with_a_start_deadline_is_due_on_arrival_and_expires_counting_from_the_enqueue()
+    {
+        using var shop = Start();
+        var (placed, deadline) = (shop.Now, TimeSpan.FromMinutes(10));
+        Place(shop, 1, job => job with { Key = "a", StartDeadline = deadline });
+        shop.Pass(TimeSpan.FromMinutes(1));
+
+        var sent = RelayOne(shop);
+
+        Assert.True(sent.Due.ToDateTimeOffset() < placed - TimeSpan.FromSeconds(1));
+        Assert.Equal(placed + deadline, sent.Due.ToDateTimeOffset() + sent.StartDeadline.ToTimeSpan());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(365)]
+    public void A_start_deadline_at_a_limit_is_not_extended(int days)
+    {
+        using var shop = Start();
+        Place(shop, 1, job => job with { Key = "a", StartDeadline = TimeSpan.FromDays(days) });
+
+        Assert.Equal(TimeSpan.FromDays(days), RelayOne(shop).StartDeadline.ToTimeSpan());
+    }
+
+    [Fact]
+    public void A_job_with_a_delay_of_zero_gets_its_due_time_from_the_cluster()
+    {
+        using var shop = Start();
+        Place(shop, 1, static job => job with { Delay = TimeSpan.Zero });
+
+        Assert.Null(RelayOne(shop).Due);
+    }
+
+    [Theory]
+    [InlineData(ErrorReasons.JobIdReused)]
+    [InlineData(ErrorReasons.QueueNotFound)]
+    public void A_job_with_a_reused_ID_does_not_block_its_key(string firstReason)
+    {
+        PlaceAndRelay(0, firstReason);
+        var requests = PlaceAndRelay(1, ErrorReasons.JobIdReused);
+
+        Assert.Equal(0, Count("sched_outbox WHERE rejected IS NULL"));
+        Assert.Equal(1, Count("sched_outbox"));
+        Assert.Contains("1b", requests);
+
+        // Each call is a new start of the application, in which the cluster rejects the job "0a".
+        List<string> PlaceAndRelay(int start, string reason)
+        {
+            using var shop = Start();
+            Place(shop, 1, job => job with { Id = $"{start}a", Key = "a" });
+            Place(shop, 2, job => job with { Id = $"{start}b", Key = "a" });
+            var accepted = ServeQueue(shop, Ordering.Block);
+            var serve = shop.Cluster.Serve!;
+            shop.Cluster.Serve = call => call.Request<object>() is SubmitJobsRequest { Jobs: [{ Id: "0a" }] }
+                ? throw FakeCluster.Error(StatusCode.AlreadyExists, reason)
+                : serve(call);
+            Relay(shop);
+            Relay(shop);
+            return accepted;
+        }
+    }
+
+    [Theory]
+    [InlineData(UniqueConflict.Reject)]
+    [InlineData(UniqueConflict.ReturnExisting)]
+    public void A_job_that_can_be_discarded_is_committed_before_its_successors_are_sent(UniqueConflict onConflict)
+    {
+        // The relay opens a connection for each of its transactions.
+        var requests = new List<string>();
+        using var shop = new FakeApplication(new JobCatalog(), null, sched => sched.Outbox = _ =>
+        {
+            requests.Add("|");
+            return new SqliteConnection(_database);
+        });
+        var unique = new Sched.Sdk.UniqueKey { Key = "u", OnConflict = onConflict };
+        foreach (var number in new[] { 1, 2, 3, 4 })
+        {
+            Place(shop, number, job => job with { Id = $"{number}", Key = "a", Unique = number == 2 ? unique : null });
+        }
+
+        requests = ServeQueue(shop, Ordering.Block);
+
+        Assert.Equal(4, Relay(shop));
+        Assert.Equal("| 1 2 | 3 4", string.Join(' ', requests));
+    }
+
+    [Fact]
+    public void An_empty_queue_name_is_ordered_with_the_default_queue()
+    {
+        using var shop = Start();
+        var requests = ServeQueue(shop, Ordering.Block);
+        Place(shop, 1, static job => job with { Id = "1", Key = "a", Queue = "" });
+        Place(shop, 2, static job => job with { Id = "2", Key = "a", Queue = "default" });
+
+        Relay(shop);
+
+        Assert.Equal(["1", "2"], requests);
+    }
+
+    private V1.JobSpec RelayOne(FakeApplication shop)
+    {
+        var sent = new List<V1.JobSpec>();
+        shop.Cluster.Serve = call =>
+        {
+            sent.AddRange(call.Request<SubmitJobsRequest>().Jobs);
+            return Accept(call);
+        };
+        Relay(shop);
+        return Assert.Single(sent);
     }
 
     // Accepts all jobs. The returned list receives the job IDs of each request.
