@@ -374,7 +374,8 @@ internal sealed record OutboxSql
     public string ReadEarlier(long[] page, int hashes) => $"""
         SELECT order_hash, MIN(position), COALESCE(MIN(CASE WHEN rejected IS NOT NULL THEN position END), 0)
         FROM sched_outbox {ReadAllHint}
-        WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)}) AND (rejected IS NULL OR {IsRetryable})
+        WHERE position < {page[^1]} AND position NOT IN ({string.Join(',', page)})
+        AND (rejected IS NULL OR {IsRetryable})
         AND order_hash IN ({string.Join(',', Enumerable.Range(0, hashes).Select(static i => $"@order{i}"))})
         GROUP BY order_hash
         """;
