@@ -38,6 +38,9 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     // overtake. Once it is set, no further round is sent.
     private int? _resumeLine;
 
+    // The line of the first job that was rejected for any reason, or whose outcome is unknown.
+    private int? _firstFailedLine;
+
     public async Task<int> RunAsync(CancellationToken stop)
     {
         var total = from == "-" ? (int?)null : await CheckAsync(stop);
@@ -47,9 +50,12 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         }
         catch (UsageException error)
         {
+            var resume = (_firstFailedLine ?? _resumeLine) is { } line
+                ? $"line {line}, the first that was rejected or not acknowledged: resubmitting lines with an ID is safe"
+                : "there";
             throw new UsageException(
                 $"{error.Message}{Environment.NewLine}{Count(_taken, "job")} before this line submitted. "
-                + "Correct the line and continue from there.",
+                + $"Correct the line and continue from {resume}.",
                 error);
         }
 
@@ -90,7 +96,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         }
         catch (UsageException)
         {
-            // The error tells the user to continue from the invalid line, so send all earlier lines first.
+            // The error tells the user where to continue, so send all earlier lines first.
             await SendRoundAsync(report, stop);
             throw;
         }
@@ -192,6 +198,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
     private void Tally(int line, JobRequest request, SubmitResult result)
     {
+        _firstFailedLine ??= result.Job is null ? line : null;
         if (result.Job is { } job)
         {
             _taken++;

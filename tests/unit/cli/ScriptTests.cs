@@ -126,6 +126,17 @@ public sealed class ScriptTests
         Assert.Single(terminal.Cluster.Endpoints);
     }
 
+    [Theory]
+    [InlineData("""{"type":"t","key":"k"}""")]
+    [InlineData("""{"type":"t"}""")]
+    public async Task An_invalid_line_after_rejected_lines_reports_the_first_rejected_line(string job)
+    {
+        var terminal = new Terminal { Input = $"\n{job}\n{job}\noops\n" };
+        terminal.Cluster.Serve = static _ => throw FakeCluster.Error(StatusCode.ResourceExhausted, "QUOTA_EXCEEDED");
+        Assert.NotEqual(0, await terminal.RunAsync("job submit --from -"));
+        MessageAssert.Mentions(terminal.Error.TrimEnd().Split('\n')[^1], "line 2");
+    }
+
     [Fact]
     public async Task Schedules_are_paused_by_their_label()
     {
