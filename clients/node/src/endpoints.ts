@@ -1,6 +1,8 @@
 import { once } from "node:events";
 import http from "node:http";
 import https from "node:https";
+import { urlToHttpOptions } from "node:url";
+import { lookup } from "./lookup.js";
 
 /** A node that has sent no response for this long gets a health check, with a timeout of half this duration. */
 export const SILENCE_MS = 2_000;
@@ -28,7 +30,7 @@ export class Endpoint {
 
   /** Opens a request that trusts the client's CA. Redirects are not followed: the API token is only for this URL. */
   request(url: URL, options: http.RequestOptions): http.ClientRequest {
-    return url.protocol === "https:" ? https.request(url, { ...options, ca: this.#ca }) : http.request(url, options);
+    return (url.protocol === "https:" ? https : http).request(url, { ...options, lookup, ca: this.#ca });
   }
 
   /** Detects a frozen node, whose connections stay open. All requests that wait for the node share one check. */
@@ -86,6 +88,11 @@ export class Endpoints {
   /** All URLs, starting with the current one. */
   get urls(): string[] {
     return this.#from(this.#all.indexOf(this.#current)).map((endpoint) => endpoint.url);
+  }
+
+  /** The distinct host names and IP addresses of all URLs. */
+  get hosts(): string[] {
+    return [...new Set(this.#all.map(({ url }) => urlToHttpOptions(new URL(url)).hostname ?? ""))];
   }
 
   /** Moves to the next node, unless a concurrent request has already done so. */

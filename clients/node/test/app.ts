@@ -1,5 +1,6 @@
 // The application of the worker processes in process.test.ts.
 import { writeSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { Sched } from "schedclient";
 
 export const sched = new Sched();
@@ -7,6 +8,11 @@ export const sched = new Sched();
 sched.job("block", {}, (ms: number) => {
   writeSync(1, "blocking\n");
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+});
+sched.job("fill-pool", {}, (fifo: string) => {
+  const opened = Array.from({ length: 4 }, () => open(fifo));
+  console.log("filled");
+  return Promise.all(opened);
 });
 sched.job("hang", {}, () => new Promise(() => console.log("hanging")));
 sched.job("forget", {}, () => void Promise.reject(new Error("too late")));

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import type { WorkerOptions } from "schedclient";
-import { connect, eventually, type Json, Program } from "./support.js";
+import { connect, eventually, type Json, Program, proxy } from "./support.js";
 
 const CLI = [process.execPath, "dist/cli.js", "build/app.js"];
 
@@ -46,6 +47,31 @@ describe("worker process", { concurrency: true }, () => {
 
     worker.process.kill("SIGSTOP");
     await eventually(async () => (await workers()).length === 0);
+  });
+
+  it("keep-alives and heartbeats fail over to an unused host name while handlers fill the thread pool", async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), "sched-node-"));
+    t.after(() => rmSync(directory, { recursive: true }));
+    execFileSync("mkfifo", [join(directory, "fifo")]);
+    let isDown = false;
+    const received = new Set<string>();
+    const first = await proxy(t, ({ response, pass }) => (isDown ? response.destroy() : pass()));
+    const second = await proxy(t, ({ path, body, pass }) => {
+      if (isDown) received.add(body.heartbeat ? "heartbeat" : (path.split(":")[1] ?? ""));
+      return pass();
+    });
+    const { sched, namespace } = await connect();
+    const worker = new Program(t, script("runWorker", { sessionTtl: "10s", heartbeatInterval: 100 }), {
+      SCHED_NAMESPACE: namespace,
+      SCHED_ENDPOINTS: `${first},${second.replace("127.0.0.1", "localhost")}`,
+      UV_THREADPOOL_SIZE: "4",
+    });
+    await sched.job<string>("fill-pool").submit(join(directory, "fifo"));
+    await worker.prints("filled");
+
+    isDown = true;
+
+    await eventually(() => received.has("renew") && received.has("heartbeat"));
   });
 
   it("an event loop that stays blocked after a run timeout kills the process", async (t) => {

@@ -1,20 +1,23 @@
 import { Worker as Thread } from "node:worker_threads";
 import { SILENCE_MS } from "../endpoints.js";
 import { messageOf } from "../errors.js";
+import { LOOKUP_OPTIONS } from "../lookup.js";
 import { HEADERS } from "../transport.js";
 import type { WireLease } from "../wire.js";
 import type { WorkerServices } from "./settings.js";
 
 // The thread's code is a string, because a bundler would not include a separate file. It writes to the file descriptor
-// of standard error, because the logger and the console need the main thread.
+// of standard error, because the logger and the console need the main thread. It never waits for libuv's thread pool,
+// which it shares with the handlers: it reads files synchronously, and resolves host names in the background.
 const SOURCE = `
+import dns from "node:dns/promises";
 import { readFileSync, writeSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
 import { json } from "node:stream/consumers";
 import { parentPort, workerData } from "node:worker_threads";
 
-const { ticks, sessionTtlMs, ownsProcess, headers, tokenFile, ca } = workerData;
+const { ticks, sessionTtlMs, ownsProcess, headers, tokenFile, ca, hosts } = workerData;
 let { urls, token } = workerData;
 const [sessions, jobs] = [new Map(), new Map()];
 parentPort.on("message", ([kind, name, value]) => {
@@ -23,10 +26,24 @@ parentPort.on("message", ([kind, name, value]) => {
   else map.delete(name);
 });
 
+const [addresses, resolving] = [new Map(), new Set()];
+async function resolveHost(host) {
+  if (resolving.has(host)) return;
+  resolving.add(host);
+  addresses.set(host, await dns.lookup(host, ${JSON.stringify(LOOKUP_OPTIONS)}).catch(() => addresses.get(host)));
+  resolving.delete(host);
+}
+
+function lookup(host, { all }, callback) {
+  const found = addresses.get(host);
+  if (found) setImmediate(callback, null, all ? found : found[0].address, found[0].family);
+  else setImmediate(callback, new Error("Cannot resolve " + host));
+}
+
 function send(url, body) {
   const authorization = token?.trim() ? { authorization: "Bearer " + token.trim() } : {};
   const signal = AbortSignal.timeout(${SILENCE_MS});
-  const options = { method: "POST", headers: { ...headers, ...authorization }, ca, signal };
+  const options = { method: "POST", headers: { ...headers, ...authorization }, ca, lookup, signal };
   return new Promise((resolve, reject) => {
     const request = (url.startsWith("https:") ? https : http).request(url, options, resolve);
     request.on("error", reject).end(JSON.stringify(body));
@@ -77,7 +94,10 @@ setInterval(() => {
 
   for (const [session, body] of sessions) post("/v1/sessions/" + session + ":renew", body);
   watchEventLoop();
+  for (const host of hosts) resolveHost(host);
 }, sessionTtlMs / 4);
+
+Promise.all(hosts.map(resolveHost)).then(() => parentPort.postMessage("ready"));
 `;
 
 /**
@@ -86,6 +106,8 @@ setInterval(() => {
  * process that the worker owns.
  */
 export class KeepAliveThread {
+  /** Resolves when the thread has started and tried to resolve all host names, or has exited. */
+  readonly ready: Promise<unknown>;
   readonly #thread: Thread;
   readonly #ticker: NodeJS.Timeout;
 
@@ -95,8 +117,10 @@ export class KeepAliveThread {
 
     // Without execArgv, the thread would also load the application's preloaded modules.
     const url = new URL(`data:text/javascript,${encodeURIComponent(SOURCE)}`);
-    const connection = { urls: transport.endpoints.urls, ca: transport.ca, headers: HEADERS, ...transport.credentials };
+    const { urls, hosts } = transport.endpoints;
+    const connection = { urls, hosts, ca: transport.ca, headers: HEADERS, ...transport.credentials };
     this.#thread = new Thread(url, { workerData: { ticks, sessionTtlMs, ownsProcess, ...connection }, execArgv: [] });
+    this.ready = new Promise((resolve) => this.#thread.once("message", resolve).once("exit", resolve));
     this.#thread.on("error", (error) => {
       logger.error(`Jobs that block the event loop may run twice: ${messageOf(error)}`);
     });

@@ -1,5 +1,6 @@
-import { setMaxListeners } from "node:events";
+import { once, setMaxListeners } from "node:events";
 import { LostSlotsError } from "../errors.js";
+import { resolveHost } from "../lookup.js";
 import type { ScheduleSet } from "../schedule-set.js";
 import type { WireLease } from "../wire.js";
 import { KeepAliveThread } from "./keep-alive-thread.js";
@@ -47,6 +48,10 @@ export class Worker {
     // A drained worker finishes its jobs without a timeout.
     const onDrain = () => this.#stopping.abort();
     const { signal } = this.#stopping;
+
+    // Once handlers run, they can fill the thread pool that resolves host names, including those for a failover.
+    const prepared = Promise.allSettled([thread.ready, ...this.#services.transport.endpoints.hosts.map(resolveHost)]);
+    await Promise.race([prepared, once(signal, "abort")]);
     await Promise.all([schedules?.keep(signal), ...this.#pollers.map((poller) => poller.run(signal, onDrain))]);
     clearTimeout(this.#shutdownTimer);
     await thread.stop();
