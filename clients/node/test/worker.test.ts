@@ -103,20 +103,22 @@ describe("worker", { concurrency: 6 }, () => {
     assert.deepEqual([await stopped, await handle.result()], ["RUN_TIMEOUT", "done"]);
   });
 
-  it("a job whose lease has no time left does not start", async (t) => {
-    let deliveries = 0;
-    const url = await proxy(t, async ({ path, response, upstream, pass }) => {
-      if (!path.endsWith(":poll")) return pass();
-      const polled = (await json(await upstream())) as Json;
-      if (polled.jobs.length > 0 && ++deliveries === 1) polled.jobs[0].run_timeout = "none";
-      return response.end(JSON.stringify(polled));
-    });
-    const { sched } = await connect({ urls: [url] });
-    const job = sched.job("t", {}, () => deliveries);
-    work(t, sched);
+  for (const timeLeft of ["none", "1ms"]) {
+    it(`a job whose lease has expired in transit does not start (${timeLeft})`, async (t) => {
+      let deliveries = 0;
+      const url = await proxy(t, async ({ path, response, upstream, pass }) => {
+        if (!path.endsWith(":poll")) return pass();
+        const polled = (await json(await upstream())) as Json;
+        if (polled.jobs.length > 0 && ++deliveries === 1) polled.jobs[0].run_timeout = timeLeft;
+        return response.end(JSON.stringify(polled));
+      });
+      const { sched } = await connect({ urls: [url] });
+      const job = sched.job("t", {}, () => deliveries);
+      work(t, sched);
 
-    assert.ok((await (await job.submit()).result()) > 1);
-  });
+      assert.ok((await (await job.submit()).result()) > 1);
+    });
+  }
 
   it("a job is acked whatever its handler throws, even if the logger throws too", async (t) => {
     const fail = () => assert.fail("broken");

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from schedclient import AsyncSched, Fail, JobContext, JobState, Progress, Snooze, StopReason, current_job
-from schedclient._worker import host, lease
+from schedclient._worker import host, lease, poller
 
 from .support import Fault, Proxy, Request, eventually
 
@@ -298,6 +298,29 @@ async def test_an_old_lease_is_confirmed_before_its_handler_starts(
         await handle.wait()
 
     assert [count > 0 for count in runs] == ([] if is_revoked else [True])
+
+
+@pytest.mark.parametrize("time_left", ["none", "1ms"])
+async def test_a_job_whose_lease_has_expired_in_transit_starts_only_if_redelivered(
+    sched: AsyncSched, name: str, time_left: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    deliveries: list[Any] = []
+    runs: list[int] = []
+    handle = await sched.job(queue=name, name="t")(lambda: runs.append(len(deliveries))).submit()
+    poll = poller.QueuePoller._poll
+
+    async def expire_first_delivery(self: poller.QueuePoller) -> Any:
+        response = await poll(self)
+        deliveries.extend(response["jobs"])
+        if len(deliveries) == 1:
+            deliveries[0]["run_timeout"] = time_left
+        return response
+
+    monkeypatch.setattr(poller.QueuePoller, "_poll", expire_first_delivery)
+    async with sched.worker():
+        job = await handle.wait()
+
+    assert (job.state, job.attempts, runs) == (JobState.SUCCEEDED, 1, [2])
 
 
 def heartbeats(proxy: Proxy) -> list[Request]:

@@ -92,8 +92,9 @@ export class Poller {
   #tryStart(job: WireLease, ageMs: number): boolean {
     const { sessionTtlMs, concurrency } = this.#services.settings;
     if (this.#running.has(job.lease)) return true;
-    const timeoutMs = runTimeoutMs(job);
-    const isStale = timeoutMs === 0 || ageMs > Math.min(sessionTtlMs / 2, WAIT_MS + timeoutMs);
+
+    // The run timeout in a response is at most the time that the lease had left.
+    const isStale = ageMs >= Math.min(sessionTtlMs / 2, runTimeoutMs(job));
     if (isStale || this.#running.size >= concurrency) return false;
 
     const attempt = new Attempt(this.#services, this.#queue, job);

@@ -57,8 +57,9 @@ class Lease:
 
     def may_start(self) -> bool:
         """Whether the lease is certainly still held. The handler's own thread calls this just before it starts."""
-        is_recent = time.monotonic() - self._confirmed_at < self._settings.session_ttl / 2
-        return is_recent and not self.context.cancelled
+        now = time.monotonic()
+        is_recent = now - self._confirmed_at < self._settings.session_ttl / 2
+        return is_recent and (self._deadline is None or now < self._deadline) and not self.context.cancelled
 
     def stop(self, reason: StopReason) -> None:
         if self.context.stop_reason is None:
@@ -171,6 +172,11 @@ class Lease:
                 self._output_stored = int(response["lengths"][0])
                 if self._output_stored == offset:
                     return
+
+
+def may_have_expired(job: Json, requested_at: float) -> bool:
+    """The run timeout in a response is at most the time that the lease had left, and "none" if that was negative."""
+    return "run_timeout" in job and time.monotonic() - requested_at >= _seconds(job["run_timeout"])
 
 
 async def _is_delayed() -> bool:

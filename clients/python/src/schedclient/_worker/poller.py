@@ -13,7 +13,7 @@ from .._transport import back_off, segment
 from . import settings
 from .context import StopReason
 from .host import HandlerHost
-from .lease import Lease
+from .lease import Lease, may_have_expired
 from .settings import log
 
 MAX_JOBS_PER_POLL = 100
@@ -56,9 +56,10 @@ class QueuePoller:
         self._host.keep_alive.keep(self._session, 0)
 
     async def _take_jobs(self) -> None:
+        has_skipped_jobs = False
         async with asyncio.TaskGroup() as jobs:
-            while await self._wait_for_capacity():
-                requested_at = time.monotonic()
+            while has_skipped_jobs or await self._wait_for_capacity():
+                requested_at, has_skipped_jobs = time.monotonic(), False
                 try:
                     response = await self._poll()
                 except SchedError as error:
@@ -66,7 +67,9 @@ class QueuePoller:
                     await asyncio.sleep(settings.POLL_SECONDS)
                     continue
                 for job in response["jobs"]:
-                    if job["lease"] not in self._leases:
+                    if may_have_expired(job, requested_at):
+                        has_skipped_jobs = True  # The next poll redelivers the job if its lease is still held.
+                    elif job["lease"] not in self._leases:
                         lease = Lease(self._core.transport, self._host.settings, job, self._queue, requested_at)
                         self._leases[lease.name] = lease
                         jobs.create_task(self._supervise(lease))
