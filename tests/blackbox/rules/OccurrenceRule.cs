@@ -14,7 +14,7 @@ internal static class OccurrenceRule
     // A new definition applies to the times that repeat after time was set back, and to the time of an early ping.
     private static IEnumerable<Finding> FindRepeated(ScheduleHistory schedule, Observations seen) =>
         from job in schedule.Occurrences
-        let definition = seen.HadWrongClocks ? ScheduleHistory.DefinitionOf(job.Spec) : ""
+        let definition = seen.HadWrongClocks ? OriginOf(job, schedule) : ""
         let deletes = schedule.Changes.Count(
             change => change.Kind == ScheduleChangeKind.Delete && change.At < job.Final!.SubmittedAt)
         let puts = schedule.Changes.Count(change => schedule.Name == PingActor.Schedule
@@ -24,6 +24,15 @@ internal static class OccurrenceRule
         select new Finding(
             $"The occurrence of {schedule.Name} at {runs.Key.Time:HH:mm:ss.fff} ran twice.",
             runs.SelectMany(static job => job.Describe()).Concat(schedule.Describe()));
+
+    // An occurrence that waited across a put has the new job, so the definition that it came from is unknown.
+    private static string OriginOf(JobHistory job, ScheduleHistory schedule)
+    {
+        var definition = ScheduleHistory.DefinitionOf(job.Spec);
+        var put = schedule.Changes.FirstOrDefault(
+            change => ScheduleHistory.DefinitionOf(change.After?.Job) == definition);
+        return put?.At > job.Final!.ScheduledFireTime ? job.Id : definition;
+    }
 
     private static IEnumerable<Finding> CompareTotals(ScheduleHistory schedule, History history)
     {

@@ -96,7 +96,8 @@ internal sealed class OutboxTable(
     /// cluster rejects a repeated ID, so a repeat must not supersede the job.
     /// </summary>
     public async Task<long> ReadVersionAsync(string keyHash, string jobId, CancellationToken cancellationToken) =>
-        await QueryAsync(_sql.ReadVersion, cancellationToken, ("@key", keyHash)) is [var row] && (string)row[0] != jobId
+        await QueryAsync(_sql.ReadVersion, cancellationToken, ("@key", keyHash)) is [var row]
+        && row[0] as string != jobId
             ? Number(row[1])
             : 0;
 
