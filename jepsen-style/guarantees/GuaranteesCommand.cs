@@ -1,4 +1,3 @@
-using Sched.JepsenStyle.Cluster;
 using Sched.Sdk;
 using Sched.Tests.BlackBox;
 using Sched.Tests.Nodes;

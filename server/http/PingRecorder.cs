@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Grpc.Core;
 using Sched.Sdk;
-using Sched.Server.Auth;
 using Sched.V1;
 using Sched.Wire.Api;
 

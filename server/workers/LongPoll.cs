@@ -3,7 +3,6 @@ using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server.Jobs;
 using Sched.Server.Membership;
-using Sched.Server.Requests;
 using Sched.V1;
 using Sched.Wire.Format;
 using LeaseNotice = Sched.Engine.LeaseNotice;

@@ -218,7 +218,7 @@ internal sealed partial class RunningProgram : IDisposable
 
     /// <summary>Sends a signal to the process and its children, as when their machine is suspended.</summary>
     public void SignalTree(UnixSignal signal) =>
-        Array.ForEach(HasExited ? [] : TreeOf(Id), id => Send(id, (int)signal));
+        Array.ForEach(HasExited ? [] : TreeOf(Id), id => _ = Send(id, (int)signal));
 
     /// <summary>Sends SIGKILL and waits for exit.</summary>
     public void Kill()

@@ -68,7 +68,7 @@ public sealed class LongPollTests : IDisposable
 
         _leader.Run(() => SucceedAsync(running));
         _leader.Run(() => _leader.PauseAsync(Second));
-        Assert.Equal(0, _leader.Read(static engine => engine.Sessions.Open.Count()));
+        Assert.Equal(0, _leader.Read(static engine => engine.Sessions.Open.Count));
     }
 
     [Fact]

@@ -130,9 +130,10 @@ internal sealed class PollingWorker(World world, Process process, History histor
     {
         while (true)
         {
-            if (await SendAsync(ack) is var (response, rejection) && (response is not null || rejection is not null))
+            var reply = await SendAsync(ack);
+            if (reply != default)
             {
-                return rejection;
+                return reply.Rejection;
             }
 
             await WaitAsync(RetryPause);
@@ -142,7 +143,7 @@ internal sealed class PollingWorker(World world, Process process, History histor
     private Task<(PollJobsResponse?, string?)> SendAsync(PollJobsRequest request, TimeSpan timeout) =>
         CallAsync((node, token) => node.PollJobsAsync(request, cancellationToken: token), timeout);
 
-    private Task<(AckLeaseResponse?, string?)> SendAsync(AckLeaseRequest request) =>
+    private Task<(AckLeaseResponse? Response, string? Rejection)> SendAsync(AckLeaseRequest request) =>
         CallAsync((node, token) => node.AckLeaseAsync(request, cancellationToken: token), CallTimeout);
 
     // Calls a random node, like a load balancer. Returns the response, the reason for a rejection, or neither.
@@ -156,11 +157,14 @@ internal sealed class PollingWorker(World world, Process process, History histor
         {
             return (await start(new WorkerService.WorkerServiceClient(node), limit.Token).ResponseAsync, null);
         }
-        catch (RpcException error)
+        catch (RpcException error) when (
+            error.StatusCode is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.ResourceExhausted)
         {
-            var isTransient = error.StatusCode
-                is StatusCode.Unavailable or StatusCode.Cancelled or StatusCode.ResourceExhausted;
-            return (null, isTransient ? null : ErrorTrailer.Read(error)?.Reason ?? throw error);
+            return default;
+        }
+        catch (RpcException error) when (ErrorTrailer.Read(error) is { } rejection)
+        {
+            return (null, rejection.Reason);
         }
     }
 
