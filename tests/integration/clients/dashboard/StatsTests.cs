@@ -111,12 +111,16 @@ public sealed class StatsTests(DashboardNode node) : IClassFixture<DashboardNode
         await client.SubmitManyAsync(
             [.. Enumerable.Repeat(new JobRequest { Type = "slow", Queue = "import", Key = "globex" }, 400)], Stop);
         await Raft.Eventually.HoldsAsync(async () => (await ImportAsync()).Running == 4, "all slots are in use");
-        Assert.Matches(@"Running 4 of 4 slots.* globex \d+ 4 ", await TextAsync("/queues/import"));
-        Assert.Matches("Slots in use 4 of 4 ", await TextAsync("/"));
+
+        // A grant or a release between the reads of one page can make it show too few running jobs, never too many.
+        Assert.DoesNotMatch(@"Running ([5-9]|\d\d)|globex \d+ ([5-9]|\d\d)", await TextAsync("/queues/import"));
+        Assert.Matches("Slots in use [0-4] of 4 ", await TextAsync("/"));
         await Raft.Eventually.HoldsAsync(
             async () => await ImportAsync() is { Ready: 396, Running: 4 }, "the prefetched jobs are released");
 
         Assert.Matches("3 dead jobs.* 2 retrying jobs.* globex 396 4 ", await TextAsync("/queues/import"));
+        Assert.Matches("Running 4 of 4 slots", await TextAsync("/queues/import"));
+        Assert.Matches("Slots in use 4 of 4 ", await TextAsync("/"));
         Assert.Matches(@"Ready jobs 401 5 held back.* import 396 4 2 3 ", await TextAsync("/"));
         Assert.Matches("'acme'.* 1 in 1h per key.* acme 5 0 .* rate limit", await TextAsync("/queues/sync"));
         Assert.Matches("sync 5 0 .* rate limit", await TextAsync("/search", "&q=acme"));

@@ -76,8 +76,19 @@ public sealed class ApiFuzzTests
             callers.Add((await socket.CreateTokenAsync($"caller-{callers.Count}", role, Space)).Secret);
         }
 
+        // Random polls rarely get a job, so acks would lack a lease.
+        var jobs = new SubmitJobsRequest { Namespace = Space };
+        jobs.Jobs.AddRange(Enumerable.Repeat(new JobSpec { Type = "t", Queue = "leased" }, 50));
+        await CallAsync(node, Array.Find(Methods, static each => each.Name == "SubmitJobs")!, jobs, callers[0]);
+        var poll = new PollJobsRequest { Namespace = Space, Queue = "leased", Max = 50 };
+        var workers = new WorkerService.WorkerServiceClient(node.Invoker);
+        Note(generator, await workers.PollJobsAsync(
+            poll, [new("authorization", $"Bearer {callers[0]}")], cancellationToken: Stop));
+
         var (accepted, failed) = (new HashSet<string>(), new List<string>());
-        for (var i = 0; i < requests; i++)
+
+        // Some RPCs are rarely accepted, so the run continues until each has been.
+        for (var i = 0; i < requests || (i < 10 * requests && !accepted.IsSupersetOf(Weights.Keys)); i++)
         {
             var method = generator.Pick(Methods);
             var request = generator.Next(method);
@@ -97,7 +108,7 @@ public sealed class ApiFuzzTests
         }
 
         Assert.True(failed.Count == 0, $"{string.Join('\n', failed)}\n{node.Process.Text}");
-        Assert.Superset(Weights.Keys.ToHashSet(), accepted);
+        Assert.Empty(Weights.Keys.Except(accepted));
     }
 
     private static async Task<IMessage> CallAsync(

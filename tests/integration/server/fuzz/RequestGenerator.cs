@@ -79,6 +79,7 @@ internal sealed class RequestGenerator(int seed)
             {
                 ScheduleTimes => field.Name == recurrence,
                 JobFilter => false,
+                CreateLoginRequest => field.Name == "hash",
                 JobSpec when depth > 1 && field.Name is "id" or "key" => false,
                 _ => Usual.Contains(field.Name),
             };
