@@ -11,15 +11,13 @@ internal static class OccurrenceRule
         FindRepeated(schedule, seen).Concat(
             seen.HadWrongClocks || schedule.Final is null ? [] : CompareTotals(schedule, seen.History)));
 
-    // A new definition applies to the times that repeat after time was set back, and to the time of an early ping.
+    // After time was set back, a new definition applies to the repeated times.
     private static IEnumerable<Finding> FindRepeated(ScheduleHistory schedule, Observations seen) =>
         from job in schedule.Occurrences
         let definition = seen.HadWrongClocks ? OriginOf(job, schedule) : ""
         let deletes = schedule.Changes.Count(
             change => change.Kind == ScheduleChangeKind.Delete && change.At < job.Final!.SubmittedAt)
-        let puts = schedule.Changes.Count(change => schedule.Name == PingActor.Schedule
-            && change.Kind == ScheduleChangeKind.Put && change.At < job.Final!.SubmittedAt)
-        group job by (Time: ScheduleHistory.FireTimeOf(job), definition, deletes, puts) into runs
+        group job by (Time: ScheduleHistory.FireTimeOf(job), definition, deletes) into runs
         where runs.Count() > 1
         select new Finding(
             $"The occurrence of {schedule.Name} at {runs.Key.Time:HH:mm:ss.fff} ran twice.",

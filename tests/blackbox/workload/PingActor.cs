@@ -41,7 +41,7 @@ internal sealed class PingActor(Application app, JobGenerator generator, Func<bo
                 {
                     Name = Schedule,
                     Times = new ScheduleTimes { Every = { interval } },
-                    Job = generator.NewBasic(Queue),
+                    Job = new(generator.NewBasic(Queue)) { Labels = { [Labels.Definition] = interval } },
                     Policy = new SchedulePolicy { Overlap = Overlap.CancelOther },
                 },
                 Version = version,
