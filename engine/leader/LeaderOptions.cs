@@ -85,6 +85,9 @@ public sealed record LeaderOptions
     /// <summary>The time a majority of the members' clocks currently agree on, or null.</summary>
     public Func<ClockReading?> AgreedTime { get; init; } = static () => null;
 
+    /// <summary>The peers' wall clocks, as in <see cref="ClockReading.OffsetTicks"/>; null if unknown.</summary>
+    public Func<IEnumerable<long?>> OtherClocks { get; init; } = static () => [];
+
     /// <summary>Finds the next jobs for a bulk operation. If null, this leader does not run bulk operations.</summary>
     public Func<BulkView, Task<BulkStep>>? NextBulkStep { get; init; }
 

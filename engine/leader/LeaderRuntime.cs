@@ -61,7 +61,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         (_log, _host, _scheduler, _time) = (log, host, scheduler, time);
         (_random, _options, _logger) = (random, options, logger);
         _own = new BackgroundTasks(scheduler, time, Restart);
-        _clock = new LeaderClock(time);
+        _clock = new LeaderClock(time, options.OtherClocks);
         _lanes = new ProposalLanes(log, _own, _clock, options, logger);
         _timeAdvancer = new TimeAdvancer(_clock, _lanes, _own, options.IsStepWanted);
         _dispatcher = new Dispatcher(host, _lanes, options);

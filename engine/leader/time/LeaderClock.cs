@@ -7,7 +7,8 @@ namespace Sched.Leader;
 /// and slews toward the time that the members agree on. If it is ahead, it slows down or stops; only a log entry can
 /// rewind it. It errs on the side of being behind, because an early run cannot be undone.
 /// </summary>
-internal sealed class LeaderClock(TimeProvider time)
+/// <param name="otherClocks">See <see cref="LeaderOptions.OtherClocks"/>.</param>
+internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? otherClocks = null)
 {
     // Maximum slew rate in ppm. Quartz clocks drift by less than 100 ppm, so slewing always catches up.
     private const long SlewPerMillion = 500;
@@ -15,7 +16,7 @@ internal sealed class LeaderClock(TimeProvider time)
     // A smaller lag can shorten a delay by that amount. It is within the accuracy of clocks that NTP synchronizes.
     private const long IgnoredLagTicks = 100 * TimeSpan.TicksPerMillisecond;
 
-    // Each leader change can lose a network delay. A larger lag is more likely an error of this node's wall clock.
+    // Each leader change can lose a network delay. A larger lag is more likely the error of a wall clock.
     private const long PlausibleLagTicks = 10 * TimeSpan.TicksPerSecond;
 
     private long _readAt;
@@ -45,8 +46,8 @@ internal sealed class LeaderClock(TimeProvider time)
     /// </summary>
     public TimeSpan Error => IsRightKnown && !IsPaused ? new TimeSpan(_right.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
 
-    private long? PlausibleWallOffset =>
-        time.WallOffsetTicks() is var wall && wall - OffsetTicks <= PlausibleLagTicks ? wall : null;
+    private long? PlausibleWallOffset => (otherClocks?.Invoke() ?? []).Append(time.WallOffsetTicks())
+        .Where(wall => wall - OffsetTicks <= PlausibleLagTicks).Max();
 
     // How far this clock is ahead of the members' agreed time, minus the measurement uncertainty. Otherwise network
     // delay could slow the clock, and slewing takes 2,000 ms to regain each lost millisecond.
@@ -54,8 +55,8 @@ internal sealed class LeaderClock(TimeProvider time)
 
     /// <summary>
     /// The time that the members agree on, if this clock lags behind it; otherwise null. New jobs' delays are measured
-    /// from this time, so that the jobs do not run early when cluster time catches up. Without an agreed time, this
-    /// node's wall clock applies if it is only a few seconds ahead.
+    /// from this time, so that the jobs do not run early when cluster time catches up. Without an agreed time, the
+    /// latest known clock that is at most a few seconds ahead applies.
     /// </summary>
     public long? DelaysFromMs =>
         (_agreedOffset ?? PlausibleWallOffset) is { } agreed && agreed - OffsetTicks > IgnoredLagTicks

@@ -314,6 +314,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
             IsDiskHung = () => _diskState.IsHung,
             FindTime = () => InitialClusterTime.FindAsync(_replica, _peers, _reports),
             AgreedTime = () => ClockMonitor.AgreedTime(Process.Clock, _peers),
+            OtherClocks = () => _peers.Others.Select(static link => link.Clock.OffsetTicks),
             NextBulkStep = change => new BulkSearch(_replica).NextAsync(change),
         },
         _world.Loggers(Process.Name).CreateLogger("shell"));
