@@ -23,13 +23,13 @@ internal static class OccurrenceRule
             $"The occurrence of {schedule.Name} at {runs.Key.Time:HH:mm:ss.fff} ran twice.",
             runs.SelectMany(static job => job.Describe()).Concat(schedule.Describe()));
 
-    // An occurrence that waited across a put has the new job, so the definition that it came from is unknown.
+    // The put that an occurrence came from is unknown if it waited across a later put, or if a revert repeated it.
     private static string OriginOf(JobHistory job, ScheduleHistory schedule)
     {
         var definition = ScheduleHistory.DefinitionOf(job.Spec);
-        var put = schedule.Changes.FirstOrDefault(
-            change => ScheduleHistory.DefinitionOf(change.After?.Job) == definition);
-        return put?.At > job.Final!.ScheduledFireTime ? job.Id : definition;
+        var puts = schedule.Changes.Where(change => change.Kind == ScheduleChangeKind.Put
+            && ScheduleHistory.DefinitionOf(change.After?.Job) == definition).ToArray();
+        return puts.Length > 1 || puts.FirstOrDefault()?.At > job.Final!.ScheduledFireTime ? job.Id : definition;
     }
 
     private static IEnumerable<Finding> CompareTotals(ScheduleHistory schedule, History history)
