@@ -112,6 +112,8 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
         _hasNews.TrySetResult();
     }
 
+    // A session is bound to its queue. Without this check, a worker would get jobs from a queue that it did not
+    // request.
     private void ThrowIfOtherQueue(WorkerHello hello) => ApiErrors.ThrowIf(
         hello.NewId is { } id && node.QueuesOf(id) is [var (space, queue), ..]
         && (space, queue) != (hello.Namespace, hello.Queues[0])

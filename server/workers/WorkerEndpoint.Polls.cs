@@ -151,8 +151,6 @@ internal sealed partial class WorkerEndpoint
     private static SessionId? IdOf(string session) =>
         SessionIds.TryParse(session.Replace("-", "", StringComparison.Ordinal), out var id) ? id : null;
 
-    // A session is bound to its queue. Without this check, a worker would get jobs from a queue that it did not
-    // request.
     private ApiError? ErrorOf(SessionId session, Principal principal) => node.QueuesOf(session)
         .Where(own => !principal.MayTakeFrom(own.Space, own.Queue))
         .Select(own => AuthErrors.NotYourQueue(principal.Name, own.Space, own.Queue))
