@@ -126,7 +126,7 @@ groups:
             {{ if eq $labels.kind
             "APPLY_FAILED" "CLOCK_JUMP" "CLUSTER_PAUSED" "CLUSTER_TIME_AHEAD" "DISK_FULL" "LOG_FULL" "MEMORY_FULL"
             "NAMESPACE_FULL" "QUEUE_FAILING" "QUEUE_STUCK" "QUEUE_WITHOUT_WORKERS" "RECORD_CORRUPT" "RUNS_SKIPPED"
-            "TOKEN_UNREADABLE" }}critical{{ else }}warning{{ end }}
+            "SETTING_UNREADABLE" "TOKEN_UNREADABLE" }}critical{{ else }}warning{{ end }}
         annotations:
           summary: >-
             Sched cluster {{ $labels.sched_cluster }} has the alert

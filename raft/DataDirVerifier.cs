@@ -2,28 +2,47 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Sched.Raft;
 
-/// <summary>Verifies all files in a stopped node's data directory without changing its data.</summary>
+/// <summary>
+/// Verifies a stopped node's log, member list and checkpoints without changing its data. It uses the checks of
+/// <see cref="RaftNode.StartAsync"/>, so that it predicts the result of a start.
+/// </summary>
 public static class DataDirVerifier
 {
-    /// <summary>Returns one message per problem, including the file name; empty if there are none.</summary>
-    public static IReadOnlyList<string> FindFaults(RaftOptions options)
+    /// <summary>Returns all problems; empty if there are none.</summary>
+    public static IReadOnlyList<DataDirFault> FindFaults(RaftOptions options)
     {
-        if (File.Exists(Path.Combine(options.DataDirectory, CheckpointStore.OpeningName)))
+        var (directory, faults) = (options.DataDirectory, new List<DataDirFault>());
+        Try(() => new MemberList(directory, NullLogger.Instance).Dispose());
+        Try(() =>
         {
-            return [$"'{options.DataDirectory}' was being opened when its process exited. Start the node once, then "
-                + "verify again."];
+            if (FailedEntry.Read(Path.Combine(directory, FailedEntryFile.FileName), out var fault) is null
+                && fault is not null)
+            {
+                faults.Add(new DataDirFault(fault, IsFatal: false));
+            }
+        });
+
+        var checkpoints = new CheckpointStore(directory, options.Parts, NullLogger.Instance);
+        if (StateRemoval.IsPending(directory))
+        {
+            faults.Add(CheckpointStore.Interrupted(directory));
+            Try(() => LogRecovery.CheckVote(directory));
+            return faults;
         }
 
-        var faults = new List<string>();
-        var checkpoints = new CheckpointStore(options.DataDirectory, options.Parts, NullLogger.Instance);
-        Try(() => new MemberList(options.DataDirectory, NullLogger.Instance).Dispose());
         Try(() => faults.AddRange(checkpoints.FindFaults()));
-        if (File.Exists(Path.Combine(options.DataDirectory, MemberList.FileName)))
+        Try(() =>
         {
-            Try(() => OfflineLog.Check(options));
-        }
-
-        return faults;
+            if (!File.Exists(Path.Combine(directory, MemberList.FileName)))
+            {
+                LogRecovery.MustBeUnused(directory);
+            }
+            else
+            {
+                OfflineLog.Check(options);
+            }
+        });
+        return [.. faults.Distinct()];
 
         void Try(Action look)
         {
@@ -31,9 +50,9 @@ public static class DataDirVerifier
             {
                 look();
             }
-            catch (Exception e) when (e is IOException or InvalidDataException)
+            catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
             {
-                faults.Add(e.Message);
+                faults.Add(new DataDirFault(e.Message, IsFatal: true));
             }
         }
     }

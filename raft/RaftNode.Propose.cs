@@ -86,8 +86,8 @@ public sealed partial class RaftNode
     public long LastLogTerm => Log.TermAt(LastIndex);
 
     /// <inheritdoc/>
-    public Task<long> CheckpointAsync(CancellationToken token)
-        => _checkpointer?.MakeAsync(token) ?? throw new InvalidOperationException("The node has not been started.");
+    public Task<long> CheckpointAsync(CancellationToken token) =>
+        _checkpointer?.MakeAsync(token) ?? Task.FromResult(LatestCheckpointIndex);
 
     private bool MayPropose(long term) =>
         term == LeaderTerm && Volatile.Read(ref _holds) == 0 && !_options.IsDiskHung();

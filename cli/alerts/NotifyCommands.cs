@@ -141,7 +141,7 @@ internal sealed class NotifyCommands(GlobalOptions globals, CliEnvironment envir
                 context.Printer.Rows(Columns, targets.Select(static target => (string[])
                 [
                     target.Name, target.NeedsReconfiguration ? "" : WayOf(target)?.Name ?? "unknown",
-                    target.NeedsReconfiguration ? "the cluster secret has changed: add it again"
+                    target.NeedsReconfiguration ? "cannot be decrypted: see schedctl status"
                         : $"{WayOf(target)?.Accessor.GetValue(target)}",
                     string.Join(", ", [
                         .. target.Namespaces, .. target.Kinds,

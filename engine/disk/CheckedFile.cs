@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 using Sched.Platform;
 
 namespace Sched.Store.Disk;
@@ -29,19 +30,23 @@ public static class CheckedFile
         }
     }
 
-    /// <summary>Creates or overwrites a file and waits until its bytes are on the disk.</summary>
-    public static void Write(string path, ReadOnlySpan<byte> bytes)
-    {
-        using var handle = File.OpenHandle(path, FileMode.Create, FileAccess.Write);
-        RandomAccess.Write(handle, bytes, 0);
-        Fsync(handle, path);
-    }
+    /// <summary>Opens a file for reading, without keeping it from being written, renamed or deleted.</summary>
+    public static SafeFileHandle OpenRead(string path) =>
+        File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
 
-    /// <summary>Replaces a file's content. After a crash the file has either its old or its new content.</summary>
+    /// <summary>
+    /// Creates or replaces a file atomically. After a crash or an error, such as a full disk, the file has either its
+    /// old or its new content. <c>BannedSymbols.Files.txt</c> bans the other ways to write a file.
+    /// </summary>
     public static void Replace(string path, ReadOnlySpan<byte> bytes)
     {
         var fresh = path + ".tmp";
-        Write(fresh, bytes);
+        using (var handle = File.OpenHandle(fresh, FileMode.Create, FileAccess.Write))
+        {
+            RandomAccess.Write(handle, bytes, 0);
+            Fsync(handle, fresh);
+        }
+
         Rename(fresh, path);
         FsyncPath(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }

@@ -44,7 +44,7 @@ public sealed record HashedFile(string Path, long Length, ulong Hash)
 
     private static ulong HashOf(string path, long length, Action<int>? noted)
     {
-        using var file = File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        using var file = CheckedFile.OpenRead(path);
         var hash = new XxHash3();
         var block = ArrayPool<byte>.Shared.Rent(BlockBytes);
         try

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Sched.Store.Disk;
 
@@ -193,7 +194,7 @@ internal sealed partial class CheckpointFetch(
 
         var checkpointDirectory = Path.Combine(Dir, CheckpointStore.DirectoryName, manifest.Id.Directory);
         Directory.CreateDirectory(checkpointDirectory);
-        CheckedFile.Write(Path.Combine(checkpointDirectory, CheckpointManifest.FileName), manifest.Encode());
+        CheckedFile.Replace(Path.Combine(checkpointDirectory, CheckpointManifest.FileName), manifest.Encode());
         foreach (var directory in Directory.GetDirectories(Dir, "*", SearchOption.AllDirectories).Append(Dir))
         {
             CheckedFile.FsyncPath(directory);
@@ -228,6 +229,7 @@ internal sealed partial class CheckpointFetch(
     private HashedFile[] FilesOf(CheckpointManifest manifest) =>
         [.. parts.SelectMany(part => part.FilesOf(manifest.Of(part)))];
 
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "A download is verified before it is used.")]
     private async Task FetchAsync(CheckpointOffer offer, HashedFile file, CancellationToken token)
     {
         // Check the size too: a verified file may be gone, because installing a checkpoint moves it out of this

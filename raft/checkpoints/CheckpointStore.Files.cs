@@ -11,8 +11,7 @@ internal sealed partial class CheckpointStore
         var fresh = FreshDirectoryOf(pending.Id);
         Directory.CreateDirectory(fresh);
         var manifest = await CompletePartsAsync(pending, fresh, token).ConfigureAwait(false);
-        CheckedFile.Write(Path.Combine(fresh, CheckpointManifest.FileName), manifest.Encode());
-        CheckedFile.FsyncPath(fresh);
+        CheckedFile.Replace(Path.Combine(fresh, CheckpointManifest.FileName), manifest.Encode());
         CheckedFile.RenameDirectory(fresh, DirectoryOf(pending.Id));
         _manifests[pending.Id] = Verified(pending.Id);
     }

@@ -194,9 +194,7 @@ internal sealed partial class CheckpointStore
         {
             foreach (var file in FilesOf(manifest))
             {
-                files.Add((File.OpenHandle(
-                    Path.Combine(_dataDirectory, file.Path), share: FileShare.ReadWrite | FileShare.Delete),
-                    file.Length));
+                files.Add((CheckedFile.OpenRead(Path.Combine(_dataDirectory, file.Path)), file.Length));
             }
         }
         catch
@@ -206,44 +204,6 @@ internal sealed partial class CheckpointStore
         }
 
         return new OpenCheckpoint(manifest.Encode(), files);
-    }
-
-    /// <summary>
-    /// Verifies the file hashes of both checkpoints without loading them. Returns one message per problem.
-    /// </summary>
-    public IEnumerable<string> FindFaults()
-    {
-        var current = CurrentCheckpoints.Read(_currentPath);
-        return new[] { current.Latest, current.Previous }.Distinct().Where(static checkpoint => !checkpoint.IsNone)
-            .SelectMany(ErrorsOf);
-    }
-
-    private IEnumerable<string> ErrorsOf(CheckpointId checkpoint)
-    {
-        CheckpointManifest manifest;
-        try
-        {
-            manifest = CheckpointManifest.Read(DirectoryOf(checkpoint));
-        }
-        catch (IOException e)
-        {
-            return [e.Message];
-        }
-
-        var faults = new List<string>();
-        foreach (var file in FilesOf(manifest))
-        {
-            try
-            {
-                file.Verify(_dataDirectory);
-            }
-            catch (IOException e)
-            {
-                faults.Add(e.Message);
-            }
-        }
-
-        return faults;
     }
 
     private HashedFile[] FilesOf(CheckpointManifest manifest) =>

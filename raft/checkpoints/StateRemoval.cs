@@ -15,6 +15,8 @@ internal static class StateRemoval
     /// <summary>Schedules the removal. The process must exit; the next startup deletes the files.</summary>
     public static void Begin(string dataDirectory) => CheckedFile.Replace(Path.Combine(dataDirectory, MarkName), []);
 
+    public static bool IsPending(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, MarkName));
+
     /// <summary>Cancels the removal, unless deletion has already started.</summary>
     public static void Cancel(string dataDirectory)
     {

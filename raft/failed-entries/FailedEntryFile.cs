@@ -8,6 +8,8 @@ namespace Sched.Raft;
 /// <summary>Persists the entry that this node failed to apply, so that the next startup stops before it.</summary>
 internal sealed partial class FailedEntryFile
 {
+    public const string FileName = "failed-entry";
+
     private readonly string _path;
     private readonly RaftOptions _options;
     private readonly ILogger _logger;
@@ -17,7 +19,7 @@ internal sealed partial class FailedEntryFile
     public FailedEntryFile(RaftOptions options, ILogger logger)
     {
         (_options, _logger) = (options, logger);
-        _path = Path.Combine(options.DataDirectory, "failed-entry");
+        _path = Path.Combine(options.DataDirectory, FileName);
         _entry = FailedEntry.Read(_path, out var fault);
         if (fault is not null)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Win32.SafeHandles;
 using Sched.Store.Disk;
 
@@ -7,6 +8,7 @@ namespace Sched.Raft;
 /// The log directory on a real disk. It fills the next file with zeros while the current one is in use, because
 /// overwriting zeros takes one disk write, whereas growing a file also needs a file system journal write.
 /// </summary>
+[SuppressMessage("ApiDesign", "RS0030", Justification = "A log file gets its name once it is allocated.")]
 internal sealed class LogDirectory(string path) : ILogDirectory
 {
     private const string Extension = ".log";

@@ -10,8 +10,19 @@ internal static class LogRecovery
     /// <summary>The directory of the log inside a data directory.</summary>
     public static string DirectoryIn(string dataDirectory) => Path.Combine(dataDirectory, "wal");
 
-    /// <summary>Whether any entry was ever written to the data directory's log.</summary>
-    public static bool HasBegunIn(string dataDirectory) => MeasureBytes(dataDirectory) > 0;
+    /// <summary>Throws if an entry was ever written to the log. Call this if there is no member list.</summary>
+    public static void MustBeUnused(string dataDirectory)
+    {
+        if (MeasureBytes(dataDirectory) > 0)
+        {
+            throw new InvalidDataException(
+                $"'{Path.Combine(dataDirectory, MemberList.FileName)}' is missing, so the log has no member list. "
+                + "Replace this node.");
+        }
+    }
+
+    /// <summary>Throws if the vote file is missing or corrupt.</summary>
+    public static void CheckVote(string dataDirectory) => new VoteFile(VoteIn(dataDirectory)).Dispose();
 
     private static string VoteIn(string dataDirectory) => Path.Combine(dataDirectory, "vote");
 

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
 using System.IO.Hashing;
 using DotNext.Net.Cluster;
 using Microsoft.Win32.SafeHandles;
@@ -27,6 +28,7 @@ internal sealed class VoteFile : IDisposable
     private bool _hasFailed;
 
     /// <exception cref="InvalidDataException">The file is missing, or both copies are corrupt.</exception>
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "The file has two copies with checksums.")]
     public VoteFile(string path)
     {
         _path = path;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 
 namespace Sched.Raft;
 
@@ -27,6 +28,12 @@ public static class ClusterSecret
         return certificate.CopyWithPrivateKey(key);
     }
 
-    internal static byte[] MakeSealKey(byte[] secret) => HKDF.DeriveKey(
-        HashAlgorithmName.SHA256, secret, SecretAuthority.SecretBytes, salt: null, "sched group settings"u8.ToArray());
+    /// <summary>Derives the key that encrypts cluster settings.</summary>
+    public static SettingsKey MakeSettingsKey(byte[] secret)
+    {
+        var hash = SHA256.HashData(Encoding.ASCII.GetBytes($"{Convert.ToHexStringLower(secret)}\n"));
+        var key = HKDF.DeriveKey(
+            HashAlgorithmName.SHA256, secret, SecretAuthority.SecretBytes, salt: null, [.. "sched group settings"u8]);
+        return new SettingsKey(Convert.ToHexStringLower(hash, 0, SettingsKey.FingerprintBytes), key);
+    }
 }

@@ -17,7 +17,7 @@ public sealed class PeerKeys
     /// Keys for encrypting data that only this cluster's nodes may read. One is derived from each cluster secret, and
     /// the current key comes first. Empty if the certificates are issued externally.
     /// </summary>
-    public IReadOnlyList<byte[]> SealKeys { get; private init; } = [];
+    public IReadOnlyList<SettingsKey> SettingsKeys { get; private init; } = [];
 
     /// <summary>When these keys expire. Null for secret-derived keys, which never do.</summary>
     public CertificateExpiry? End { get; private init; }
@@ -42,7 +42,7 @@ public sealed class PeerKeys
             trust)
         {
             AreOfSecret = true,
-            SealKeys = [.. secrets.Select(ClusterSecret.MakeSealKey)],
+            SettingsKeys = [.. secrets.Select(ClusterSecret.MakeSettingsKey)],
         };
     }
 

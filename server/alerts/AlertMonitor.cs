@@ -40,7 +40,7 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     [
         NodeAlerts.MemberUnreachable, NodeAlerts.MemberDataLost, NodeAlerts.MemberLagging, NodeAlerts.ClockSkew,
         NodeAlerts.NoClockQuorum, NodeAlerts.ClusterTimeAhead, NodeAlerts.ClockJump, NodeAlerts.NoLeader,
-        NodeAlerts.DiskFull, NodeAlerts.MemoryFull, NodeAlerts.RedundancyLow,
+        NodeAlerts.DiskFull, NodeAlerts.MemoryFull, NodeAlerts.RedundancyLow, NodeAlerts.SettingUnreadable,
     ];
 
     private readonly NotificationChannels _targets = new(node);

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Google.Protobuf.WellKnownTypes;
 using Sched.Server.Auth;
 using Sched.Server.Health;
@@ -15,7 +14,7 @@ namespace Sched.Server.Alerts;
 /// </summary>
 internal sealed class NoLeaderNotifier(
     Replica node, NodeStatus status, LeaderRoute route, NotificationSender sender, NotificationChannels targets,
-    ILoggerFactory loggers)
+    ILoggerFactory loggers) : IMonitor
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
@@ -27,13 +26,31 @@ internal sealed class NoLeaderNotifier(
     private readonly DashboardSettingsStore _page = new(node);
 
     // The current outage is saved in a file, so that the recovery notification is still sent after a restart.
-    private readonly string _path = PathOf(node);
-    private LeaderlessPeriod? _leaderlessPeriod =
-        File.Exists(PathOf(node)) ? JsonSerializer.Deserialize<LeaderlessPeriod>(File.ReadAllText(PathOf(node))) : null;
+    private readonly AuxiliaryFile _file =
+        new(node.Settings.DataDirectory, AuxiliaryFile.Outage, loggers.CreateLogger<AuxiliaryFile>());
 
-    public PeriodicTask NewLoop() => new(Interval, LookAsync, loggers.CreateLogger<NoLeaderNotifier>());
+    private PeriodicTask? _loop;
+    private LeaderlessPeriod? _leaderlessPeriod;
 
-    private static string PathOf(Replica node) => Path.Combine(node.Settings.DataDirectory, "silence.json");
+    // False while the file is out of date, which it is for as long as the disk is full.
+    private bool _isSaved = true;
+
+    public void Start()
+    {
+        _leaderlessPeriod = _file.Read<LeaderlessPeriod>();
+        _loop = new PeriodicTask(Interval, LookAsync, loggers.CreateLogger<NoLeaderNotifier>());
+        _loop.Start();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
+
+        // A node restarts as soon as its full disk has space again, so this is the first chance to save that outage.
+        Save();
+    }
+
+    private void Save() => _isSaved = _isSaved || _leaderlessPeriod is null || _file.Write(_leaderlessPeriod);
 
     private async Task LookAsync(CancellationToken token)
     {
@@ -60,9 +77,11 @@ internal sealed class NoLeaderNotifier(
             if (last.Told.Count == 0 || now - last.OverAt > Kept)
             {
                 _leaderlessPeriod = null;
-                File.Delete(_path);
+                _file.Delete();
             }
         }
+
+        Save();
     }
 
     private async Task NotifyAsync(
@@ -97,7 +116,7 @@ internal sealed class NoLeaderNotifier(
             _ = isOver ? leaderlessPeriod.Told.Remove(target.Name) : leaderlessPeriod.Told.Add(target.Name);
         }
 
-        await File.WriteAllTextAsync(_path, JsonSerializer.Serialize(leaderlessPeriod), token);
+        _isSaved = false;
     }
 
     /// <summary>A period without a leader.</summary>

@@ -11,8 +11,8 @@ namespace Sched.Server.Alerts;
 /// <summary>Stores the notification channels and the SMTP server settings.</summary>
 internal sealed class NotificationChannels(Replica node)
 {
-    private const string Start = "target/";
-    private const string Mail = "mail";
+    private const string Start = EncryptedSettings.ChannelPrefix;
+    private const string Mail = EncryptedSettings.SmtpServer;
     private const int KeyBytes = 32;
 
     private readonly EncryptedSettings _settings = new(node);

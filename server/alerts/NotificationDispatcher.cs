@@ -20,16 +20,13 @@ internal sealed partial class NotificationDispatcher(
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan HeartbeatPause = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ProposalTimeout = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan SealPause = TimeSpan.FromMinutes(1);
 
     // Notifications older than this are dropped.
     private const long KeptMs = 24 * 3_600_000L;
 
     private readonly DashboardSettingsStore _page = new(node);
-    private readonly EncryptedSettings _settings = new(node);
     private readonly ILogger _logger = loggers.CreateLogger<NotificationDispatcher>();
     private readonly Dictionary<string, ChannelState> _ways = new(StringComparer.Ordinal);
-    private long _sealedAt;
 
     public PeriodicTask NewLoop() => new(Interval, LookAsync, _logger);
 
@@ -42,12 +39,6 @@ internal sealed partial class NotificationDispatcher(
 
         try
         {
-            if (node.Time.GetElapsedTime(_sealedAt) >= SealPause)
-            {
-                _sealedAt = node.Time.GetTimestamp();
-                await node.Scheduler.RunAsync(_settings.SealAgainAsync);
-            }
-
             var (notices, nowMs) = node.Host.Read(static engine => (engine.Cluster.Notices, engine.Clock.NowMs));
             var targets = channels.All.ToDictionary(static target => target.Name);
             await DropAsync([.. notices.Where(notification =>

@@ -63,7 +63,7 @@ internal sealed class NotificationSender(NotificationChannels targets, SchedClie
                     },
                     limit.Token),
                 _ => throw new InvalidOperationException(
-                    "The channel's destination cannot be read. Configure it again."),
+                    "The channel's destination cannot be decrypted. For the remedy, run: schedctl status"),
             });
             return null;
         }

@@ -9,7 +9,7 @@ namespace Sched.Server.Auth;
 /// <summary>The dashboard settings, stored in the cluster state.</summary>
 internal sealed class DashboardSettingsStore(Replica node)
 {
-    private const string Name = "dashboard";
+    private const string Name = EncryptedSettings.Dashboard;
 
     private readonly EncryptedSettings _settings = new(node);
 

@@ -5,20 +5,28 @@ namespace Sched.Server.Auth;
 
 /// <summary>
 /// Cluster settings that contain passwords or secret URLs. They are encrypted with the cluster secret, in the cluster
-/// state and in backups, so they must be set again after a restore with a different secret.
+/// state and in backups, so a restore needs the secret of the backup's time.
 /// </summary>
 internal sealed class EncryptedSettings(Replica node)
 {
+    public const string Dashboard = "dashboard";
+    public const string SmtpServer = "mail";
+    public const string ChannelPrefix = "target/";
+
+    /// <summary>All settings that this class stores, as they are in the cluster state.</summary>
+    public static KeyValuePair<string, ReadOnlyMemory<byte>>[] AllIn(JobEngine engine) =>
+        [.. engine.Cluster.ListSettings("").Where(static setting => IsEncrypted(setting.Key))];
+
     /// <summary>Returns null if the setting is absent or cannot be decrypted.</summary>
     public byte[]? Find(string name) =>
         node.Host.Read(engine => engine.Cluster.FindSetting(name)) is { IsEmpty: false } data
-            ? node.Encryptor.Open(data.Span)
+            ? node.Encryptor.Decrypt(data)
             : null;
 
     /// <summary>All settings with a name prefix. The value is null if it cannot be decrypted.</summary>
     public IEnumerable<(string Name, byte[]? Value)> List(string start) =>
         node.Host.Read(engine => engine.Cluster.ListSettings(start))
-            .Select(setting => (setting.Key, node.Encryptor.Open(setting.Value.Span)));
+            .Select(setting => (setting.Key, node.Encryptor.Decrypt(setting.Value)));
 
     /// <summary>Identifies a setting's current value: see <see cref="PutSetting.Replaces"/>.</summary>
     public ulong HashOf(string name) => PutSetting.HashOf(node.Host.Read(engine => engine.Cluster.FindSetting(name)));
@@ -32,23 +40,13 @@ internal sealed class EncryptedSettings(Replica node)
     }
 
     /// <summary>The command that changes a setting, or removes it.</summary>
-    public PutSetting Put(string name, byte[]? value) =>
-        new(name, value is null ? default : node.Encryptor.Close(value));
-
-    /// <summary>
-    /// Re-encrypts the settings with the new cluster secret during a rotation, while nodes still have both secrets.
-    /// Call this on the leader's scheduler.
-    /// </summary>
-    public async Task SealAgainAsync()
+    public PutSetting Put(string name, byte[]? value)
     {
-        foreach (var (name, _) in node.Host.Read(static engine => engine.Cluster.ListSettings("")))
-        {
-            // Read the setting again, because a user may have changed it in the meantime.
-            var data = node.Host.Read(engine => engine.Cluster.FindSetting(name));
-            if (!data.IsEmpty && !node.Encryptor.IsPresent(data.Span) && node.Encryptor.Open(data.Span) is { } value)
-            {
-                await PutAsync(EntryHeader.LeaderName, name, value, PutSetting.HashOf(data));
-            }
-        }
+        // A setting that AllIn omits would not be re-encrypted during a rotation.
+        Invariant.Holds(IsEncrypted(name));
+        return new PutSetting(name, value is null ? default : node.Encryptor.Encrypt(value));
     }
+
+    private static bool IsEncrypted(string name) =>
+        name is Dashboard or SmtpServer || name.StartsWith(ChannelPrefix, StringComparison.Ordinal);
 }

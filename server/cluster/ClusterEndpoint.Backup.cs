@@ -7,6 +7,7 @@ using Sched.Server.Membership;
 using Sched.Server.Peers;
 using Sched.Server.Platform;
 using Sched.Server.Storage;
+using Sched.Store.Disk;
 using Sched.V1;
 using Sched.Wire.Api;
 using Sched.Wire.Format;
@@ -61,9 +62,9 @@ internal sealed partial class ClusterEndpoint
     {
         try
         {
-            File.WriteAllBytes(Path.Combine(node.Settings.DataDirectory, DataDirectory.BackupMarkerName), []);
+            CheckedFile.Replace(Path.Combine(node.Settings.DataDirectory, DataDirectory.BackupMarkerName), []);
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // The backup is complete even if the disk is full. Only its age in the metrics is too high.
         }

@@ -5,6 +5,7 @@ using Sched.Server.Health;
 using Sched.Server.Membership;
 using Sched.Server.Output;
 using Sched.Server.Peers;
+using Sched.Store.Disk;
 using Sched.V1;
 
 namespace Sched.Server.Cluster;
@@ -75,7 +76,7 @@ internal sealed class PeerEndpoint(
         }
 
         // If the file was truncated, the receiver detects the missing bytes and retries.
-        using var file = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete);
+        using var file = CheckedFile.OpenRead(path);
         await new FileStreamer(node.Settings.CopyBytesPerSecond).SendAsync(
             file,
             request.Offset,

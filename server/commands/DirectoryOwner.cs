@@ -38,11 +38,12 @@ internal static class DirectoryOwner
         }
     }
 
-    private static async Task<bool> TryGiveAsync(string directory, string model)
+    /// <summary>Gives a file or a directory tree the owner of another path. Returns false if that fails.</summary>
+    public static async Task<bool> TryGiveAsync(string path, string model)
     {
         try
         {
-            using var change = Process.Start("chown", ["-R", "-h", $"--reference={model}", directory]);
+            using var change = Process.Start("chown", ["-R", "-h", $"--reference={model}", path]);
             await change.WaitForExitAsync();
             return change.ExitCode == 0;
         }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Sched.Server.Auth;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
 
@@ -62,8 +63,12 @@ internal static class RestoreCommand
         try
         {
             var now = TimeProvider.System.GetUtcNow();
-            var (summary, tokens) = BackupFile.Restore(file, directory, now, isOpen);
+            string? secrets = null;
+            var (summary, tokens) = BackupFile.Restore(
+                file, directory, now, engine => secrets = RequiredSecrets.Describe(EncryptedSettings.AllIn(engine)),
+                isOpen);
             await terminal.Output.WriteLineAsync(summary);
+            await terminal.Output.WriteAsync(secrets is null || isOpen ? "" : $"{secrets}\n");
             await terminal.Output.WriteAsync(RestoredTokens.Describe(tokens, now));
             return true;
         }

@@ -4,6 +4,7 @@ using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Raft;
 using Sched.Server.Peers;
+using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
 using Sched.Store;
@@ -51,29 +52,38 @@ internal static class StoppedNodeCommand
             });
         }
         catch (Exception e) when (e is DataDirectoryException or UnsupportedFeatureLevelException
-            or InvalidDataException or IOException)
+            or InvalidDataException or IOException or UnauthorizedAccessException)
         {
             await error.WriteLineAsync($"schedd: {e.Message}");
             return ExitCode.Failed;
         }
     }
 
+    // Fails if the node would refuse to start, or would start with corrupt data.
     private static async Task<int> VerifyAsync(DataDirectory directory, TextWriter output)
     {
+        directory.ThrowIfRetired();
+        GeneratedSecret.Check(directory.Path);
         using var host = new EngineHost(new UnopenedStore());
         using var store = new StoreCheckpointPart(directory.Path, new JobStoreOptions(), host, static _ => { });
-        var faults = DataDirVerifier.FindFaults(
-            OptionsOf(directory, host, [store, new EngineCheckpointPart(directory, host)]));
-        foreach (var error in faults)
+        DataDirFault[] faults =
+        [
+            .. DataDirVerifier.FindFaults(
+                OptionsOf(directory, host, [store, new EngineCheckpointPart(directory, host)])),
+            .. AuxiliaryFile.FindUnreadable(directory.Path)
+                .Select(static path => new DataDirFault($"'{path}' cannot be read.", IsFatal: false)),
+        ];
+        foreach (var fault in faults)
         {
-            await output.WriteLineAsync(error);
+            await output.WriteLineAsync(fault.Message);
         }
 
-        await output.WriteLineAsync(faults.Count == 0
-            ? $"'{directory.Path}' is intact."
+        var isFatal = faults.Any(static fault => fault.IsFatal);
+        await output.WriteLineAsync(faults.Length == 0 ? $"'{directory.Path}' is intact."
+            : !isFatal ? "The node recovers from this by itself. If files were corrupt, check the disk."
             : "If the other nodes have a leader, replace this one: schedctl cluster replace. If there are no others, "
                 + "restore a backup: schedd restore.");
-        return faults.Count == 0 ? 0 : ExitCode.Failed;
+        return isFatal ? ExitCode.Failed : 0;
     }
 
     private static async Task<int> LowerTermAsync(DataDirectory directory, TextWriter output)

@@ -40,6 +40,7 @@ internal static class NodeAlertCatalog
         (TokenExpiring, Warning, "Clients with other API tokens are not affected.", "schedctl token list"),
         (OidcSecretRejected, Warning, "Users can still log in with an API token.", "schedctl dashboard settings"),
         (TokenUnreadable, Critical, "Other API tokens and the admin socket work.", "schedctl token list"),
+        (SettingUnreadable, Critical, "Jobs and API tokens are not affected.", "schedctl notify list"),
         (InternalError, Warning, "Other requests are not affected.", ShowNodes),
         (AlertCheckFailed, Warning, "Jobs and the other alerts are not affected.", ShowNodes),
         (CredentialReloadFailed, Info, "The node still uses its old keys.", ShowNodes),

@@ -96,8 +96,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public const string DiskFull = "DISK_FULL";
 
     /// <summary>
-    /// Memory that the kernel cannot reclaim has reached 80% of the limit of this node's cgroup or machine. The alert
-    /// resolves below 77%.
+    /// Memory that the kernel cannot reclaim has reached 80% of the limit of this node's cgroup or machine, or the
+    /// managed heap has reached 80% of <c>DOTNET_GCHeapHardLimit</c>. The alert resolves below 77%.
     /// </summary>
     /// <remarks>
     /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes, or run waiting jobs and shorten
@@ -197,6 +197,17 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// alert resolves at the next login.
     /// </remarks>
     public const string OidcSecretRejected = "OIDC_SECRET_REJECTED";
+
+    /// <summary>
+    /// Notification channels, the SMTP server or the dashboard settings are encrypted with a cluster secret that the
+    /// leader does not have, for example after restoring a backup from before a rotation. They do not work meanwhile.
+    /// </summary>
+    /// <remarks>
+    /// The message gives the settings and the secret's fingerprint, which is the start of <c>head -1 SECRET-FILE |
+    /// sha256sum</c>. Add that secret as the second line of each node's <c>--secret-file</c>, and remove it when the
+    /// alert has resolved. If the secret is lost, configure the settings again.
+    /// </remarks>
+    public const string SettingUnreadable = "SETTING_UNREADABLE";
 
     /// <summary>The <c>--secret-file</c> or the node certificate has changed, and the new file is unusable.</summary>
     /// <remarks>Fix the problem that the message describes before the node restarts.</remarks>

@@ -31,8 +31,10 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     public required LeaderRuntime Runtime { get; init; }
     public required IRecordReader Readers { get; init; }
 
-    /// <summary>Encrypts secrets stored in the cluster state.</summary>
-    public SecretEncryptor Encryptor { get; init; } = new(tls: null);
+    /// <summary>The keys for the secrets in the cluster state; null to store them unencrypted.</summary>
+    public Keyring? Keyring { private get; init; }
+
+    public SecretEncryptor Encryptor => Keyring?.Encryptor ?? new([]);
 
     /// <summary>This node's dashboard URL; empty if it does not serve one.</summary>
     public string OwnPage { get; init; } = "";

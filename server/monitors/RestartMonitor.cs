@@ -1,4 +1,3 @@
-using System.Globalization;
 using Sched.Server.Health;
 using Sched.Server.Platform;
 
@@ -8,18 +7,19 @@ namespace Sched.Server.Monitors;
 /// Raises an alert when this node keeps restarting without a clean shutdown. Such a node may be back too quickly to
 /// count as unreachable. Clean restarts do not count, so upgrades raise no alert.
 /// </summary>
-internal sealed partial class RestartMonitor(string directory, NodeAlerts alerts, TimeProvider time, ILogger logger)
+internal sealed class RestartMonitor(string directory, NodeAlerts alerts, TimeProvider time, ILogger logger)
 {
     private const int CrashesMin = 3;
-
-    // The file has a line with the Unix time of each recent restart, and this line while the node runs.
-    private const string Running = "running";
 
     private static readonly TimeSpan Window = TimeSpan.FromHours(1);
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    private readonly string _path = Path.Combine(directory, "restarts");
+    private readonly AuxiliaryFile _file = new(directory, AuxiliaryFile.Restarts, logger);
     private long[]? _restarts;
+
+    /// <param name="Restarts">The Unix time of each recent restart, in seconds.</param>
+    /// <param name="IsRunning">True from a start until the clean shutdown.</param>
+    private sealed record History(long[] Restarts, bool IsRunning);
 
     public PeriodicTask NewLoop() => new(
         Interval,
@@ -31,25 +31,21 @@ internal sealed partial class RestartMonitor(string directory, NodeAlerts alerts
         logger);
 
     /// <summary>Call this before loading the state, so that a crash during loading counts.</summary>
-    public void RecordStart() => UseFile(() =>
+    public void RecordStart()
     {
-        var lines = File.Exists(_path) ? File.ReadAllLines(_path) : [];
-        _restarts =
-        [
-            .. lines.Select(line => line == Running ? time.GetUtcNow().ToUnixTimeSeconds()
-                : long.TryParse(line, CultureInfo.InvariantCulture, out var seconds) ? seconds : 0).Where(IsRecent),
-        ];
+        var (restarts, hasCrashed) = _file.Read<History>() ?? new History([], IsRunning: false);
+        _restarts = [.. restarts.Concat(hasCrashed ? [time.GetUtcNow().ToUnixTimeSeconds()] : []).Where(IsRecent)];
         alerts.Set(NodeAlerts.NodeRestarting, _restarts.Length < CrashesMin ? null
             : $"The node has restarted {_restarts.Length} times within an hour without a clean shutdown. Check its "
                 + "log, and the kernel log for out-of-memory kills.");
-        File.WriteAllLines(_path, [.. LinesOf(_restarts), Running]);
-    });
+        _file.Write(new History(_restarts, IsRunning: true));
+    }
 
     public void RecordCleanStop()
     {
         if (_restarts is { } restarts)
         {
-            UseFile(() => File.WriteAllLines(_path, LinesOf(restarts)));
+            _file.Write(new History(restarts, IsRunning: false));
         }
     }
 
@@ -62,29 +58,7 @@ internal sealed partial class RestartMonitor(string directory, NodeAlerts alerts
         }
     }
 
-    private static IEnumerable<string> LinesOf(long[] restarts) =>
-        restarts.Select(static seconds => seconds.ToString(CultureInfo.InvariantCulture));
-
     // A time far in the future comes from a wrong clock, and must not keep the alert firing.
     private bool IsRecent(long seconds) =>
         Math.Abs(time.GetUtcNow().ToUnixTimeSeconds() - seconds) < Window.TotalSeconds;
-
-    // The file only feeds an alert, so it is not synced, and an error must not keep the node from starting.
-    private void UseFile(Action use)
-    {
-        try
-        {
-            use();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            Log.Failed(logger, _path, e.Message);
-        }
-    }
-
-    private static partial class Log
-    {
-        [LoggerMessage(1, LogLevel.Warning, "Cannot track restarts in '{Path}': {Error}")]
-        public static partial void Failed(ILogger logger, string path, string error);
-    }
 }

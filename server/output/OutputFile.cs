@@ -84,10 +84,12 @@ internal static class OutputFile
     private static (long Length, long EndFrom) ReadHead(SafeFileHandle file)
     {
         Span<byte> head = stackalloc byte[HeadBytes];
-        return RandomAccess.Read(file, head, 0) < HeadBytes
-            ? default
-            : (BinaryPrimitives.ReadInt64LittleEndian(head),
-                BinaryPrimitives.ReadInt64LittleEndian(head[sizeof(long)..]));
+        var isWhole = RandomAccess.Read(file, head, 0) == HeadBytes;
+        var length = BinaryPrimitives.ReadInt64LittleEndian(head);
+        var endFrom = BinaryPrimitives.ReadInt64LittleEndian(head[sizeof(long)..]);
+
+        // A file with a corrupt header counts as empty.
+        return isWhole && endFrom >= 0 && endFrom <= length ? (length, endFrom) : default;
     }
 
     private static void WriteHead(SafeFileHandle file, long length, long endFrom)

@@ -1,5 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Sched.Engine.Applier;
+using Sched.Store.Disk;
 using Sched.V1;
 
 namespace Sched.Server.Output;
@@ -69,6 +71,7 @@ internal sealed partial class OutputStore(
         }
     }
 
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "A ring buffer, whose header is written last.")]
     private long Append(OutputPiece piece)
     {
         var name = NameOf(piece.FencingToken);
@@ -89,7 +92,7 @@ internal sealed partial class OutputStore(
             return new OutputPiece { FencingToken = token, Offset = offset };
         }
 
-        using var file = File.OpenHandle(day.PathOf(name), share: FileShare.ReadWrite | FileShare.Delete);
+        using var file = CheckedFile.OpenRead(day.PathOf(name));
         var piece = OutputFile.Read(file, offset);
         piece.FencingToken = token;
         return piece;

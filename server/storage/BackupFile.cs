@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Sched.Engine;
 using Sched.Engine.Applier;
@@ -20,11 +21,12 @@ internal static class BackupFile
     /// Restores a backup into an empty directory, from which the node bootstraps a new, paused cluster. On failure the
     /// directory is left empty.
     /// </summary>
+    /// <param name="inspect">Reads the restored state.</param>
     /// <returns>A human-readable summary of the backup, and the API tokens that the new cluster has.</returns>
     /// <exception cref="InvalidDataException">The backup cannot be used.</exception>
     /// <exception cref="DataDirectoryException">The directory cannot be used.</exception>
     public static (string Summary, IReadOnlyList<Token> Tokens) Restore(
-        string file, string path, DateTimeOffset now, bool isOpen = false)
+        string file, string path, DateTimeOffset now, Action<JobEngine> inspect, bool isOpen = false)
     {
         using var backup = new BackupReader(file);
         ThrowIfUnfit(file, backup, now);
@@ -38,6 +40,7 @@ internal static class BackupFile
                 {
                     engine.ContinueAs(directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, isOpen);
                     tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
+                    inspect(engine);
                 }));
             directory.Restored(directory.ClusterId!.Value);
         }
@@ -82,6 +85,7 @@ internal static class BackupFile
         }
     }
 
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "The directory is retired until it is complete.")]
     private static void CopyFiles(BackupReader backup, DataDirectory directory)
     {
         using var host = new EngineHost(new UnopenedStore());

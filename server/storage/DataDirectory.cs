@@ -1,4 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Sched.Platform;
 using Sched.Server.Settings;
@@ -41,6 +43,12 @@ internal sealed class DataDirectory : IDisposable
 
         /// <inheritdoc cref="DataDirectory.HasFoundCluster"/>
         public bool HasFoundCluster { get; init; }
+
+        /// <summary>Covers the node's identity, in which corruption can leave valid JSON. Optional.</summary>
+        public string? Checksum { get; init; }
+
+        public string ComputeChecksum() => Convert.ToHexStringLower(
+            SHA256.HashData(Encoding.UTF8.GetBytes($"{NodeId} {Cluster} {Name} {ClusterId}")).AsSpan(0, sizeof(long)));
     }
 
     private DataDirectory(string path, FirstStartMarker firstStartMarker, FileStream taken)
@@ -191,6 +199,9 @@ internal sealed class DataDirectory : IDisposable
         }
     }
 
+    /// <summary>Throws if no node may start in this directory.</summary>
+    public void ThrowIfRetired() => ThrowIfRetired(Path, _firstStartMarker);
+
     public void Dispose() => _lock.Dispose();
 
     private void Change(FirstStartMarker firstStartMarker)
@@ -270,6 +281,7 @@ internal sealed class DataDirectory : IDisposable
         new DirectoryInfo(directory).EnumerateFileSystemInfos().Select(static entry => entry.Name)
             .Where(static name => name != "lost+found");
 
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "The lock file has no content.")]
     private static FileStream Take(string directory)
     {
         try
@@ -298,16 +310,7 @@ internal sealed class DataDirectory : IDisposable
         }
 
         var marker = Read(path);
-        if (marker.Retired is not null)
-        {
-            throw new DataDirectoryException(
-                $"{marker.Retired} To use this node again, empty its directory '{directory}', "
-                + "start it, and add it: schedctl cluster add.")
-            {
-                IsRetired = true,
-            };
-        }
-
+        ThrowIfRetired(directory, marker);
         marker = marker.IsRestored ? marker with { Cluster = cluster, Name = name } : marker;
         if (marker.Cluster != cluster || marker.Name != name)
         {
@@ -319,11 +322,25 @@ internal sealed class DataDirectory : IDisposable
         return marker;
     }
 
+    private static void ThrowIfRetired(string directory, FirstStartMarker marker)
+    {
+        if (marker.Retired is not null)
+        {
+            throw new DataDirectoryException(
+                $"{marker.Retired} To use this node again, empty its directory '{directory}', "
+                + "start it, and add it: schedctl cluster add.")
+            {
+                IsRetired = true,
+            };
+        }
+    }
+
     private static FirstStartMarker Read(string path)
     {
         try
         {
-            if (JsonSerializer.Deserialize<FirstStartMarker>(File.ReadAllBytes(path), Whole) is { } marker)
+            if (JsonSerializer.Deserialize<FirstStartMarker>(File.ReadAllBytes(path), Whole) is { } marker
+                && (marker.Checksum is null || marker.Checksum == marker.ComputeChecksum()))
             {
                 return marker.Format == FormatVersion.Current
                     ? marker
@@ -350,6 +367,6 @@ internal sealed class DataDirectory : IDisposable
         return marker;
     }
 
-    private static void Write(string path, FirstStartMarker firstStartMarker) =>
-        CheckedFile.Replace(path, JsonSerializer.SerializeToUtf8Bytes(firstStartMarker));
+    private static void Write(string path, FirstStartMarker marker) => CheckedFile.Replace(
+        path, JsonSerializer.SerializeToUtf8Bytes(marker with { Checksum = marker.ComputeChecksum() }));
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Sched.Raft;
 using Sched.Store.Disk;
 
@@ -73,6 +74,7 @@ internal sealed class DiskProbe : IDisposable
     }
 
     // Overwrites the same block each time, so that the sync does not also have to write file system metadata.
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "The file is never read.")]
     private static void Write(string path)
     {
         using var file = new FileStream(

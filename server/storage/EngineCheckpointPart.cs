@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Raft;
@@ -32,6 +33,7 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     /// Modifies the engine state in a checkpoint, offline. If the manifest belongs to another checkpoint part, it is
     /// returned unchanged.
     /// </summary>
+    [SuppressMessage("ApiDesign", "RS0030", Justification = "The directory is retired until it is complete.")]
     public static PartManifest Change(string dataDirectory, PartManifest saved, Action<JobEngine> change)
     {
         if (saved.Name != PartName)

@@ -8,10 +8,12 @@ namespace Sched.Server.Storage;
 /// <param name="exit">Terminates the process immediately, with a reason and an exit code.</param>
 internal sealed class NodeExit(DataDirectory directory, Action<string, int> exit)
 {
-    /// <summary>The disk or the log failed, and the node stopped immediately. No acknowledged data is lost.</summary>
+    /// <summary>
+    /// The disk or the log failed, or memory ran out, and the node stopped immediately. No acknowledged data is lost.
+    /// </summary>
     /// <remarks>
-    /// Check the disk and restart the node. If every start fails, <see href="docs/operate/high-availability.md">replace
-    /// the node</see>.
+    /// Fix the cause in the last log line, and restart the node. If <c>schedd verify</c> fails,
+    /// <see href="docs/operate/high-availability.md">replace the node</see>.
     /// </remarks>
     public const int FailStopCode = 70;
 

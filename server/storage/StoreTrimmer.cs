@@ -39,10 +39,12 @@ internal sealed partial class StoreTrimmer(
     public bool NeedsCheckpoint => _checkpointsDue > 0;
 
     /// <param name="isSpaceShort">True when the disk is almost full.</param>
+    /// <param name="isOutOfSpace">True when the node must write nothing until space is freed.</param>
     /// <param name="log">Takes the checkpoints.</param>
-    public void Start(Func<bool> isSpaceShort, IClusterView log)
+    public void Start(Func<bool> isSpaceShort, Func<bool> isOutOfSpace, IClusterView log)
     {
-        _loop = new PeriodicTask(Interval, token => LookAsync(isSpaceShort(), log, token), logger);
+        _loop = new PeriodicTask(
+            Interval, token => isOutOfSpace() ? Task.CompletedTask : LookAsync(isSpaceShort(), log, token), logger);
         _loop.Start();
     }
 

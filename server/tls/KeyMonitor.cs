@@ -23,8 +23,10 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
     private readonly FileChangeDetector _changes;
     private readonly CertificateAlert _end;
 
-    public KeyMonitor(NodeKeyFiles files, string nodeId, TimeProvider time, NodeAlerts alerts, ILogger logger)
+    public KeyMonitor(LocalNode node, NodeAlerts alerts)
     {
+        var (files, nodeId, time) = (node.Settings.NodeKeys, node.NodeId, node.Time);
+        var logger = node.Loggers.CreateLogger<KeyMonitor>();
         (_files, _nodeId, _time, _alerts, _logger) = (files, nodeId, time, alerts, logger);
         _changes = files.Watch();
         _end = new CertificateAlert(
@@ -35,8 +37,13 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
             alerts,
             logger);
         Tls = files.AreNamed ? new PeerTls(files.Load(nodeId), time) : null;
+        Keyring = new Keyring(new AuxiliaryFile(
+            node.Settings.DataDirectory, AuxiliaryFile.Keyring, node.Loggers.CreateLogger<AuxiliaryFile>()));
+        Keyring.Update(Tls?.Keys.SettingsKeys ?? []);
         _loop = new PeriodicTask(Interval, LookAsync, logger);
     }
+
+    public Keyring Keyring { get; }
 
     /// <summary>
     /// The TLS configuration for peer connections; null if no key files are configured, in which case nodes use
@@ -64,6 +71,7 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
 
     private async Task LookAsync(CancellationToken token)
     {
+        Keyring.Save();
         if (_changes.AreNew())
         {
             Take();
@@ -85,6 +93,7 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
         try
         {
             Tls!.Keys = _files.Load(_nodeId);
+            Keyring.Update(Tls.Keys.SettingsKeys);
             _alerts.End(NodeAlerts.CredentialReloadFailed);
             Log.Changed(_logger);
         }

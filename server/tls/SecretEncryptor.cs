@@ -4,78 +4,68 @@ using Sched.Raft;
 namespace Sched.Server.Tls;
 
 /// <summary>
-/// Encrypts values that must not appear in the cluster state or backups, such as an SMTP password. The key is derived
-/// from the cluster secret. Nodes with externally issued certificates have no shared secret and do not encrypt.
+/// Encrypts values that must not appear in the cluster state or backups, such as an SMTP password. Nodes with
+/// externally issued certificates have no shared secret and do not encrypt.
 /// </summary>
-internal sealed class SecretEncryptor(PeerTls? tls)
+/// <param name="keys">The keys that decrypt. The first key also encrypts.</param>
+internal sealed class SecretEncryptor(IReadOnlyList<SettingsKey> keys)
 {
     private const byte Plain = 0;
-    private const byte Sealed = 1;
+    private const byte Encrypted = 1;
     private const int TagBytes = 16;
-    private const int NonceEnd = 1 + 12;
+    private const int FingerprintEnd = 1 + SettingsKey.FingerprintBytes;
+    private const int NonceEnd = FingerprintEnd + 12;
     private const int TagEnd = NonceEnd + TagBytes;
 
-    private IReadOnlyList<byte[]> Keys => tls?.Keys.SealKeys ?? [];
+    public IReadOnlyList<SettingsKey> Keys => keys;
+
+    /// <summary>The fingerprint of the cluster secret that decrypts the data; null if it needs none.</summary>
+    public static string? FingerprintOf(ReadOnlySpan<byte> data) =>
+        data is [Encrypted, ..] && data.Length >= TagEnd ? Convert.ToHexStringLower(data[1..FingerprintEnd]) : null;
 
     /// <summary>
-    /// Encrypts a value as <c>1 | nonce | tag | encrypted</c>, or returns <c>0 | text</c> if there is no key.
+    /// Returns <c>1 | fingerprint | nonce | tag | ciphertext</c>, or <c>0 | text</c> if there is no key.
     /// </summary>
-    public byte[] Close(ReadOnlySpan<byte> text)
+    public byte[] Encrypt(ReadOnlySpan<byte> text)
     {
-        if (Keys is not [var key, ..])
+        if (keys is not [var key, ..])
         {
             return [Plain, .. text];
         }
 
         var data = new byte[TagEnd + text.Length];
-        data[0] = Sealed;
-        RandomNumberGenerator.Fill(data.AsSpan(1..NonceEnd));
-        using var aes = new AesGcm(key, TagBytes);
-        aes.Encrypt(data.AsSpan(1..NonceEnd), text, data.AsSpan(TagEnd..), data.AsSpan(NonceEnd..TagEnd));
+        data[0] = Encrypted;
+        Convert.FromHexString(key.Fingerprint).CopyTo(data, 1);
+        var nonce = data.AsSpan(FingerprintEnd..NonceEnd);
+        RandomNumberGenerator.Fill(nonce);
+        using var aes = new AesGcm(key.Bytes.Span, TagBytes);
+        aes.Encrypt(nonce, text, data.AsSpan(TagEnd..), data.AsSpan(NonceEnd..TagEnd));
         return data;
     }
 
     /// <summary>
     /// Returns null if the data was encrypted with another secret, such as that of a backup's source cluster.
     /// </summary>
-    public byte[]? Open(ReadOnlySpan<byte> data)
+    public byte[]? Decrypt(ReadOnlyMemory<byte> data)
     {
-        if (data is [Plain, .. var plain])
-        {
-            return plain.ToArray();
-        }
-
-        foreach (var key in Keys)
-        {
-            if (TryOpen(data, key) is { } text)
-            {
-                return text;
-            }
-        }
-
-        return null;
+        var fingerprint = FingerprintOf(data.Span);
+        return data.Span is [Plain, ..]
+            ? data[1..].ToArray()
+            : keys.Where(key => key.Fingerprint == fingerprint).Select(key => Decrypt(data.Span, key))
+                .FirstOrDefault(static text => text is not null);
     }
 
-    /// <summary>
-    /// Whether the data is encrypted with the current secret. If not, it must be re-encrypted before the old secret is
-    /// removed.
-    /// </summary>
-    public bool IsPresent(ReadOnlySpan<byte> data) => Keys is [var key, ..]
-        ? data is [Sealed, ..] && TryOpen(data, key) is not null
-        : data is [Plain, ..];
+    /// <summary>Whether the data is encrypted with the first key, so that it needs no re-encryption.</summary>
+    public bool IsCurrent(ReadOnlySpan<byte> data) =>
+        FingerprintOf(data) == (keys is [var key, ..] ? key.Fingerprint : null);
 
-    private static byte[]? TryOpen(ReadOnlySpan<byte> data, byte[] key)
+    private static byte[]? Decrypt(ReadOnlySpan<byte> data, SettingsKey key)
     {
-        if (data.Length < TagEnd)
-        {
-            return null;
-        }
-
         var text = new byte[data.Length - TagEnd];
         try
         {
-            using var aes = new AesGcm(key, TagBytes);
-            aes.Decrypt(data[1..NonceEnd], data[TagEnd..], data[NonceEnd..TagEnd], text);
+            using var aes = new AesGcm(key.Bytes.Span, TagBytes);
+            aes.Decrypt(data[FingerprintEnd..NonceEnd], data[TagEnd..], data[NonceEnd..TagEnd], text);
             return text;
         }
         catch (AuthenticationTagMismatchException)

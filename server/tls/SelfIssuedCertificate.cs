@@ -24,6 +24,9 @@ internal sealed class SelfIssuedCertificate(string dataDirectory, NodeSettings s
     private readonly FileChangeDetector _secret = settings.NodeKeys.Watch();
     private long _lookedAt;
 
+    // Stays true until the files are written, which fails while the disk is full.
+    private bool _isSecretNew;
+
     /// <summary>The CA certificate that clients need.</summary>
     public static string AuthorityIn(string dataDirectory) => Path.Combine(dataDirectory, "ca.pem");
 
@@ -35,8 +38,8 @@ internal sealed class SelfIssuedCertificate(string dataDirectory, NodeSettings s
     {
         // Reissue whenever the secret file changes, even if the certificate is still valid, so that ca.pem also
         // includes the CA of a newly added secret.
-        var isSecretNew = _secret.AreNew();
-        if (!isSecretNew && time.GetElapsedTime(_lookedAt) < LookInterval)
+        _isSecretNew |= _secret.AreNew();
+        if (!_isSecretNew && time.GetElapsedTime(_lookedAt) < LookInterval)
         {
             return;
         }
@@ -44,10 +47,11 @@ internal sealed class SelfIssuedCertificate(string dataDirectory, NodeSettings s
         _lookedAt = time.GetTimestamp();
         var now = time.GetUtcNow();
         var names = NamesOf(settings).RawData;
-        if (isSecretNew || present.NotAfter - now < RenewedBefore || present.NotBefore > now
+        if (_isSecretNew || present.NotAfter - now < RenewedBefore || present.NotBefore > now
             || !present.Extensions.Any(extension => extension.RawData.SequenceEqual(names)))
         {
             Make();
+            _isSecretNew = false;
         }
     }
 

@@ -31,6 +31,8 @@ internal sealed record LogEvent(string Category, int Id)
     public static readonly LogEvent SubmitsAccepted = new("Sched.Server.Health.NodeAlerts", 4);
     public static readonly LogEvent KeysReloaded = new("Sched.Server.Tls.KeyMonitor", 1);
     public static readonly LogEvent ApiCertificateAlertEscalated = new("Sched.Server.Tls.CertificateMonitor", 2);
+    public static readonly LogEvent AuxiliaryFileUnwritable = new("Sched.Server.Platform.AuxiliaryFile", 2);
+    public static readonly LogEvent TrimmerFailed = new("Sched.Server.Storage.StoreTrimmer", 1);
     public static readonly LogEvent WorkerStreamDropped = new("Sched.Server.Workers.WorkerConnection", 1);
 
     public static readonly LogEvent Leading = new("Sched.Leader.LeaderRuntime", 2);

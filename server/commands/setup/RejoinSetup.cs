@@ -1,8 +1,10 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
+using Sched.Store.Disk;
 
 namespace Sched.Server.Commands;
 
@@ -34,9 +36,7 @@ internal static class RejoinSetup
         await JoinPreflight.CheckAsync(member, name, secrets);
         settings.Remove(SettingKeys.Bootstrap);
         settings[SettingKeys.Join] = SetupSettingsWriter.PeerOf(options.Join!);
-
-        // Write in place, so that the file keeps its owner and permissions.
-        await File.WriteAllTextAsync(options.Config, settings.ToJsonString(Readable) + "\n");
+        await ReplaceAsync(options.Config, settings.ToJsonString(Readable) + "\n");
         if (isService)
         {
             await ServiceUnit.RestartAsync();
@@ -49,6 +49,27 @@ internal static class RejoinSetup
             : throw new InvalidDataException(
                 $"A node is already configured in {options.Config}, without the setting '{key}'. Nothing was changed. "
                 + "Start it with an empty directory, and add it: schedctl cluster add.");
+    }
+
+    // Replaces the file atomically, and keeps its owner, its permissions and any symbolic link to it.
+    private static async Task ReplaceAsync(string config, string text)
+    {
+        var path = new FileInfo(config).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? config;
+        var fresh = path + ".new";
+        CheckedFile.Replace(fresh, Encoding.UTF8.GetBytes(text));
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(fresh, File.GetUnixFileMode(path));
+        }
+
+        if (!await DirectoryOwner.TryGiveAsync(fresh, path))
+        {
+            File.Delete(fresh);
+            throw new InvalidDataException($"Cannot keep the owner of {config}. Nothing was changed. Retry as root.");
+        }
+
+        CheckedFile.Rename(fresh, path);
+        CheckedFile.FsyncPath(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 
     private static JsonObject Read(string path)

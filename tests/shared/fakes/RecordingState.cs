@@ -174,7 +174,7 @@ public sealed class RecordingState : ILogApplier, ICheckpointPart
     {
         await Saving();
         var path = FileIn(checkpointDirectory);
-        CheckedFile.Write(path, _cut);
+        CheckedFile.Replace(path, _cut);
         return new PartManifest(Name, _cut.AsMemory(0, 8), [HashedFile.Measure(_dataDirectory, path)]);
     }
 

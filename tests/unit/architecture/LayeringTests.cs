@@ -75,7 +75,8 @@ public sealed class LayeringTests
         ["Microsoft.AspNetCore.Mvc.Testing"] = ["clients/dotnet/testing"],
         ["Microsoft.CodeAnalysis.BannedApiAnalyzers"] =
         [
-            "clients/dotnet/sdk", "engine/applier", "engine/core", "engine/leader", "wheel",
+            "clients/dotnet/sdk", "engine/applier", "engine/core", "engine/leader", "engine/store", "raft", "server",
+            "wheel",
         ],
         ["Microsoft.CodeAnalysis.CSharp"] = ["clients/dotnet/generator"],
         ["Microsoft.CodeAnalysis.PublicApiAnalyzers"] =

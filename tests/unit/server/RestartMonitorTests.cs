@@ -38,7 +38,7 @@ public sealed class RestartMonitorTests : IDisposable
     [Fact]
     public void Clean_restarts_and_a_corrupt_file_raise_no_alert()
     {
-        File.WriteAllText(Path.Combine(_directory, "restarts"), "\0\0\nx\n\n");
+        File.WriteAllText(Path.Combine(_directory, "restarts.json"), "\0\0\nx\n\n");
         for (var i = 0; i < 5; i++)
         {
             Start().RecordCleanStop();

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Text.Json.Nodes;
 using Grpc.Core;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Nodes;
@@ -123,11 +124,9 @@ public sealed class FormationTests
 
         // A node also refuses to start if its directory contains another cluster's state.
         fresh.Process.Kill();
-        File.Copy(MarkFileOf(left), MarkFileOf(fresh), overwrite: true);
-        await File.WriteAllTextAsync(
-            MarkFileOf(fresh),
-            MarkOf(fresh).Replace("\"n1\"", "\"n2\"", StringComparison.Ordinal),
-            TestContext.Current.CancellationToken);
+        var mark = JsonNode.Parse(MarkOf(left))!;
+        (mark["Name"], mark["Checksum"]) = (fresh.Name, null);
+        await File.WriteAllTextAsync(MarkFileOf(fresh), mark.ToJsonString(), TestContext.Current.CancellationToken);
         fresh.Start(cluster.Members);
         var mixed = await fresh.Process.EndAsync();
         Assert.NotEqual(0, mixed.ExitCode);

@@ -218,7 +218,7 @@ public sealed class MembershipTests
         async Task RejectedAsync(ScheddNode newcomer, ScheddNode known)
         {
             var mark = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(known.Directory, "node.json")))!;
-            (mark["Name"], mark["ClusterId"], mark["Retired"]) = (newcomer.Name, null, null);
+            (mark["Name"], mark["ClusterId"], mark["Retired"], mark["Checksum"]) = (newcomer.Name, null, null, null);
             Directory.CreateDirectory(newcomer.Directory);
             await File.WriteAllTextAsync(Path.Combine(newcomer.Directory, "node.json"), mark.ToJsonString());
             newcomer.Start(Often);

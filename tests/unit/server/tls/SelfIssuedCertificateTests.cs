@@ -32,6 +32,22 @@ public sealed class SelfIssuedCertificateTests : IDisposable
     }
 
     [Fact]
+    public void A_renewal_for_a_new_secret_is_repeated_after_a_failed_write()
+    {
+        var own = NewIssuer();
+        own.Make();
+        using var present = CertificateFiles.SelfIssuedIn(_directory).Load();
+        Write(Path.Combine(_directory, "secret"), $"{new string('1', 64)}\n{new string('2', 64)}");
+        var obstacle = Directory.CreateDirectory(SelfIssuedCertificate.AuthorityIn(_directory) + ".tmp");
+        Assert.Throws<UnauthorizedAccessException>(() => own.Renew(present));
+
+        obstacle.Delete();
+        own.Renew(present);
+
+        Assert.Equal(2, ReadAuthorities().Count);
+    }
+
+    [Fact]
     public void The_certificate_has_the_additional_names()
     {
         NewIssuer("sched.shop.svc", "*.example.org", "192.0.2.9").Make();

@@ -1,0 +1,71 @@
+using Sched.Engine;
+using Sched.Engine.Applier;
+using Sched.Leader;
+using Sched.Server.Health;
+using Sched.Server.Membership;
+using Sched.Server.Platform;
+
+namespace Sched.Server.Auth;
+
+/// <summary>
+/// Re-encrypts the <see cref="EncryptedSettings"/> with the current cluster secret, and raises an alert for settings
+/// that it cannot decrypt. Runs only on the leader, also while a restored cluster is paused.
+/// </summary>
+internal sealed class EncryptedSettingsMonitor(Replica node)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    private readonly EncryptedSettings _settings = new(node);
+
+    public PeriodicTask NewLoop(ILoggerFactory loggers) =>
+        new(Interval, CheckAsync, loggers.CreateLogger<EncryptedSettingsMonitor>());
+
+    private async Task CheckAsync(CancellationToken token)
+    {
+        var encryptor = node.Encryptor;
+        var unreadable = new List<KeyValuePair<string, ReadOnlyMemory<byte>>>();
+        var puts = new List<PutSetting>();
+        foreach (var setting in node.IsLeading ? node.Host.Read(EncryptedSettings.AllIn) : [])
+        {
+            if (encryptor.IsCurrent(setting.Value.Span))
+            {
+                continue;
+            }
+
+            if (encryptor.Decrypt(setting.Value) is { } value)
+            {
+                // The hash keeps this from overwriting a change that a user makes in the meantime.
+                puts.Add(_settings.Put(setting.Key, value) with { Replaces = PutSetting.HashOf(setting.Value) });
+            }
+            else
+            {
+                unreadable.Add(setting);
+            }
+        }
+
+        // A setting that was stored without a secret can be too large to encrypt.
+        puts.RemoveAll(static put => put.Value.Length > Limits.SettingBytesMax);
+        try
+        {
+            await node.Scheduler.RunAsync(() => ProposeAsync(puts)).WaitAsync(token);
+        }
+        catch (Exception e) when (e is NotLeaderException or CommitUnknownException)
+        {
+            // The next leader continues.
+            return;
+        }
+
+        // The alert resolves only now, when the earlier secret can be removed again.
+        node.Status.Alerts.Set(
+            NodeAlerts.SettingUnreadable,
+            RequiredSecrets.Describe(unreadable) is { } text ? $"Some settings cannot be decrypted. {text}" : null);
+    }
+
+    private async Task ProposeAsync(List<PutSetting> puts)
+    {
+        foreach (var put in puts)
+        {
+            await node.Runtime.ProposeAsync(EntryHeader.LeaderName, put);
+        }
+    }
+}

@@ -1,0 +1,36 @@
+using Sched.Server.Tls;
+
+namespace Sched.Server.Auth;
+
+/// <summary>Tells the operator which cluster secret decrypts some of the <see cref="EncryptedSettings"/>.</summary>
+internal static class RequiredSecrets
+{
+    // Keeps the text within the size of an alert.
+    private const int NamesMax = 5;
+
+    /// <summary>Names the settings, their secrets and the remedy; null if no setting needs a secret.</summary>
+    public static string? Describe(IEnumerable<KeyValuePair<string, ReadOnlyMemory<byte>>> settings)
+    {
+        string[] needs =
+        [
+            .. from setting in settings
+               group NameOf(setting.Key) by SecretEncryptor.FingerprintOf(setting.Value.Span) into names
+               where names.Key is not null
+               select $"The cluster secret with fingerprint {names.Key} is required for {ListOf([.. names])}.",
+        ];
+        return needs.Length == 0 ? null : string.Join(' ', needs)
+            + " If the nodes have another secret, add this one as the second line of their secret file until "
+            + "SETTING_UNREADABLE resolves, or configure the settings again. A fingerprint is the start of: "
+            + "head -1 SECRET-FILE | sha256sum";
+    }
+
+    private static string ListOf(string[] names) => string.Join(", ", names.Take(NamesMax))
+        + (names.Length > NamesMax ? $" and {names.Length - NamesMax} more" : "");
+
+    private static string NameOf(string setting) => setting switch
+    {
+        EncryptedSettings.Dashboard => "the dashboard and single sign-on settings",
+        EncryptedSettings.SmtpServer => "the SMTP server",
+        _ => $"notification channel '{setting[EncryptedSettings.ChannelPrefix.Length..]}'",
+    };
+}

@@ -1,0 +1,24 @@
+namespace Sched.Server.Platform;
+
+/// <summary>
+/// The limit of the managed heap, at which allocations fail. It is 95% of the memory limit, unless a setting such as
+/// <c>DOTNET_GCHeapHardLimit</c> lowers it.
+/// </summary>
+internal static class HeapLimit
+{
+    // A heap limit above this share of the memory limit is ignored, because submissions are rejected well before it.
+    private const int IgnoredPercent = 90;
+
+    /// <summary>Returns the usage of the heap if that is closer to its limit than the given usage.</summary>
+    public static MemoryUsage Apply(MemoryUsage process)
+    {
+        // The limit applies to committed memory, which the runtime measures only during a collection.
+        var info = GC.GetGCMemoryInfo();
+        var bytes = Math.Max(info.TotalCommittedBytes, GC.GetTotalMemory(forceFullCollection: false));
+        return Tighter(process, new MemoryUsage(bytes, info.TotalAvailableMemoryBytes));
+    }
+
+    /// <inheritdoc cref="Apply"/>
+    public static MemoryUsage Tighter(MemoryUsage process, MemoryUsage heap) =>
+        heap.LimitBytes < process.LimitBytes / 100 * IgnoredPercent && heap.Percent >= process.Percent ? heap : process;
+}
