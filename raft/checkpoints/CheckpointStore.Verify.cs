@@ -1,3 +1,5 @@
+using Sched.Store.Disk;
+
 namespace Sched.Raft;
 
 /// <summary>Verifies the checkpoints of a stopped node.</summary>

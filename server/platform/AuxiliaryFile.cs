@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Sched.Store.Disk;
 
@@ -53,9 +54,10 @@ internal sealed partial class AuxiliaryFile(string directory, string name, ILogg
     /// <summary>Replaces the file atomically. Returns false if that has failed.</summary>
     public bool Write<T>(T value)
     {
-        var json = JsonSerializer.SerializeToElement(value);
-        return Change(
-            () => CheckedFile.Replace(_path, JsonSerializer.SerializeToUtf8Bytes(new Envelope(SumOf(json), json))));
+        // Serializing an Envelope would escape the value differently, and so invalidate the checksum.
+        var json = JsonSerializer.Serialize(value);
+        var text = $$"""{"Checksum":"{{SumOf(Encoding.UTF8.GetBytes(json))}}","Value":{{json}}}""";
+        return Change(() => CheckedFile.Replace(_path, Encoding.UTF8.GetBytes(text)));
     }
 
     public void Delete() => Change(() =>
@@ -71,7 +73,8 @@ internal sealed partial class AuxiliaryFile(string directory, string name, ILogg
         {
             return !File.Exists(path) ? default
                 : JsonSerializer.Deserialize<Envelope>(File.ReadAllBytes(path), Strict) is { } envelope
-                    && envelope.Checksum == SumOf(envelope.Value) ? (envelope.Value.Deserialize<T>(Strict), null)
+                    && envelope.Checksum == SumOf(JsonMarshal.GetRawUtf8Value(envelope.Value))
+                    ? (envelope.Value.Deserialize<T>(Strict), null)
                 : (null, "Checksum mismatch.");
         }
         catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
@@ -80,8 +83,7 @@ internal sealed partial class AuxiliaryFile(string directory, string name, ILogg
         }
     }
 
-    private static string SumOf(JsonElement json) =>
-        Convert.ToHexStringLower(SHA256.HashData(JsonMarshal.GetRawUtf8Value(json)));
+    private static string SumOf(ReadOnlySpan<byte> json) => Convert.ToHexStringLower(SHA256.HashData(json));
 
     private bool Change(Action change)
     {

@@ -7,7 +7,7 @@ namespace Sched.Tests.Server;
 /// <summary>An auxiliary file returns what was written or nothing, and never throws.</summary>
 public sealed class AuxiliaryFileTests : IDisposable
 {
-    private static readonly Note Saved = new("saved", 7);
+    private static readonly Note Saved = new("a+b", 7);
 
     private readonly string _directory = Directory.CreateTempSubdirectory("sched-auxiliary-").FullName;
 
