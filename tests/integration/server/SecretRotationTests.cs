@@ -66,7 +66,7 @@ public sealed class SecretRotationTests
         Start(cluster, node);
         await node.Process.LogsAsync(LogEvent.AlertRaised, Unreadable);
         var alert = Assert.Single((await node.Api.ListAlertsAsync()).Alerts, static it => it.Kind == Unreadable);
-        Assert.Equal(AlertSeverity.Critical, alert.Severity);
+        Assert.Equal(V1.AlertSeverity.Critical, alert.Severity);
         MessageAssert.Has(alert.Message, FingerprintOf(_old), "ops", "SMTP", "dashboard");
 
         await RotateAsync(cluster, node, [_new, _old]);
