@@ -34,9 +34,8 @@ internal static class NodeRunner
             }
             catch (Exception e) when (IsPortInUse(e))
             {
-                // Pick new ports. Another development node may have bound this port after it was chosen.
-                var again = DevSettings.Make(settings.LogLevel, DevSettings.ReadApi(raw), settings.DataDirectory);
-                settings = again with { IsTemporary = settings.IsTemporary };
+                // Another development node may have bound this port after it was chosen.
+                settings = DevSettings.OnOtherPorts(settings, DevSettings.ReadApi(raw));
             }
         }
 
@@ -57,7 +56,7 @@ internal static class NodeRunner
             try
             {
                 await node.StartAsync(stop.Token);
-                if (!isLastTry && !node.HasHttp)
+                if (settings.IsDev && !node.HasHttp)
                 {
                     throw new SocketException((int)SocketError.AddressAlreadyInUse);
                 }

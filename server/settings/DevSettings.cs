@@ -44,6 +44,29 @@ internal static class DevSettings
     }
 
     /// <summary>
+    /// Moves a node that lost one of its ports to ports that the system picks. Nodes that start together would
+    /// otherwise compete for the same preferred ports at every attempt.
+    /// </summary>
+    /// <param name="settings">The settings of the failed start.</param>
+    /// <param name="wanted">Where the API must listen, or null.</param>
+    public static NodeSettings OnOtherPorts(NodeSettings settings, IPEndPoint? wanted)
+    {
+        var taken = new List<int> { wanted?.Port ?? 0 };
+        var api = wanted ?? FreePort(0, taken);
+        var raft = FreePort(0, taken);
+        var peer = FreePort(0, taken);
+        return settings with
+        {
+            Api = api,
+            ApiAddress = api.ToString(),
+            Http = FreePort(0, taken),
+            Raft = raft,
+            Peer = peer,
+            Members = [new MemberAddress(settings.Name, raft, peer)],
+        };
+    }
+
+    /// <summary>
     /// Reads the --api flag given with --dev. Development nodes ignore the environment and the configuration file.
     /// </summary>
     public static IPEndPoint? ReadApi(RawSettings raw)
