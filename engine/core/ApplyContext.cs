@@ -15,10 +15,19 @@ internal sealed class ApplyContext
     // A forward clock step larger than this starts a new era (see Era).
     private const long StepMsOfEra = 600_000;
 
+    // The current log entry's timestamp.
+    private long _entryMs;
+
     /// <summary>
     /// The highest log entry timestamp since the clock was last rewound, in ms since the cluster epoch.
     /// </summary>
     public long ClockMs { get; set; }
+
+    /// <summary>
+    /// The time of the current request, from which new work counts its delay, start deadline and maximum age. It is
+    /// ahead of <see cref="ClockMs"/> only while the cluster is paused, when that clock stands at the backup's time.
+    /// </summary>
+    public long RequestMs => IsPaused ? Math.Clamp(_entryMs, ClockMs, Limits.DueMsMax) : ClockMs;
 
     /// <summary>The net clock correction in ms: the sum of all forward steps minus the sum of all rewinds.</summary>
     public long SteppedMs { get; set; }
@@ -84,6 +93,7 @@ internal sealed class ApplyContext
         ClockMs = header.Rewinds == (byte)Rewinds && !IsPaused
             ? Math.Clamp(header.ClockMs, ClockMs, Limits.DueMsMax)
             : ClockMs;
+        _entryMs = header.ClockMs;
         UnitsLeft = Limits.UnitsPerEntry;
         ScheduleBytesLeft = Limits.SubmitBytesMax;
         Effects = effects;
@@ -154,5 +164,5 @@ internal sealed class ApplyContext
 
     /// <summary>The due time that a client requested, given as an absolute time or a delay from now.</summary>
     public long DueOf(long dueMs, bool isDelay) =>
-        isDelay && dueMs <= Limits.DueMsMax ? ClockMs + dueMs : dueMs;
+        isDelay && dueMs <= Limits.DueMsMax ? RequestMs + dueMs : dueMs;
 }

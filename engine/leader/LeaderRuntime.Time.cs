@@ -74,7 +74,7 @@ public sealed partial class LeaderRuntime
         await WhenServingAsync();
         _clock.Note(agreed.OffsetTicks);
         _clock.Follow(agreed);
-        return await _lanes.ProposeAsync(caller, new ResumeCluster(_clock.RightMs()));
+        return await _lanes.ProposeAsync(caller, new ResumeCluster(Math.Max(_clock.RightMs(), _clock.RequestMs())));
     }
 
     private bool IsFarAhead => _clock.Error < -ClusterTime.HalfSpeedMax;

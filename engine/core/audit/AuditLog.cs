@@ -39,7 +39,7 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
             Add(row with
             {
                 Caller = entry.Caller,
-                AtMs = entry.ClockMs,
+                AtMs = entry.RequestMs,
                 SteadyMs = entry.SteadyMs,
                 LastSeq = runs.LastSeq,
                 Before = old,

@@ -165,11 +165,11 @@ internal sealed class BulkOperationHandler(
 
     // Spreads due times evenly without knowing the job count: the fractional parts of multiples of the golden ratio are
     // evenly distributed in [0, 1) for any count.
-    private static long DueOf(BulkView change, long before)
+    private long DueOf(BulkView change, long before)
     {
         const ulong GoldenRatio = 0x9E37_79B9_7F4A_7C15;
         var part = unchecked((ulong)before * GoldenRatio);
         var pauseMs = (long)(((UInt128)part * (ulong)change.Command.Change.OverMs) >> 64);
-        return Math.Min(change.StartedMs + pauseMs, Limits.DueMsMax);
+        return Math.Min(change.StartedMs + (entry.RequestMs - entry.ClockMs) + pauseMs, Limits.DueMsMax);
     }
 }

@@ -14,11 +14,11 @@ internal sealed partial class JobMutationHandler(
     ScheduleRuns scheduleRuns)
 {
     public Result Requeue(RequeueJobs requeue) => ChangeAll(
-        requeue.Namespace, requeue.Jobs, (_, seq) => Requeue(seq, entry.ClockMs, requeue.AllowDuplicateRun));
+        requeue.Namespace, requeue.Jobs, (_, seq) => Requeue(seq, entry.RequestMs, requeue.AllowDuplicateRun));
 
     public Result Reschedule(RescheduleJobs change)
     {
-        var dueMs = entry.DueOf(change.DueMs, change.DueIsDelay);
+        var dueMs = Math.Max(entry.DueOf(change.DueMs, change.DueIsDelay), entry.RequestMs);
         return dueMs > Limits.DueMsMax
             ? Result.Of(ResultCode.DueOutOfRange)
             : ChangeAll(change.Namespace, change.Jobs, (_, seq) => Reschedule(seq, dueMs, change));

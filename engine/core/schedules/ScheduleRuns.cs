@@ -46,7 +46,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
             return new ItemResult(ResultCode.InvalidState, row.OldestRun);
         }
 
-        occurrence = new OccurrenceRef(name, row.Seq, entry.ClockMs);
+        occurrence = new OccurrenceRef(name, row.Seq, entry.RequestMs);
         return null;
     }
 

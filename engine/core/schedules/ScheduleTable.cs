@@ -79,7 +79,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         ref var row = ref _rows[slot];
         row.Seq = seq;
         row.Name = name;
-        row.KnownMs = spec.BackfillAfterMs ?? _entry.ClockMs;
+        row.KnownMs = spec.BackfillAfterMs ?? _entry.RequestMs;
         row.IsBackfill = spec.BackfillAfterMs is not null;
         row.IsPaused = spec.IsPaused;
         row.PausedUntilMs = long.MinValue;

@@ -30,7 +30,7 @@ internal sealed class RunFactory(
             Queue = queue.Number,
             DueMs = dueMs,
             DueIsDelay = asked.DueIsDelay && asked.DueMs > 0,
-            SubmittedMs = entry.ClockMs,
+            SubmittedMs = entry.RequestMs,
             Spec = claim.InheritedOwner == 0
                 ? asked.Spec
                 : asked.Spec with { Unique = asked.Spec.Unique! with { Owner = claim.InheritedOwner } },
@@ -59,13 +59,13 @@ internal sealed class RunFactory(
             Namespace = queue.Namespace,
             Queue = queue.Number,
             DueMs = entry.DueOf(jobs.DueMs, jobs.DueIsDelay),
-            SubmittedMs = entry.ClockMs,
+            SubmittedMs = entry.RequestMs,
             FirstName = firstName,
             Jobs = jobs,
         };
         reads.Put(in block);
         var answers = new ItemResult[jobs.Count];
-        if (jobs.Spec.IsPlain && block.DueMs > entry.ClockMs)
+        if (jobs.Spec.IsPlain && block.DueMs > entry.RequestMs)
         {
             BeginPlain(queue, jobs, block.DueMs, answers);
             return answers;
@@ -119,7 +119,7 @@ internal sealed class RunFactory(
             moves.PassBlockingRun(queue, job.Seq, follows);
         }
 
-        if (job.DueMs > entry.ClockMs)
+        if (job.DueMs > entry.RequestMs)
         {
             queues.CountScheduled(queue, job.DueMs, 1);
             runs.Wheel.Insert(ticket);
@@ -127,10 +127,12 @@ internal sealed class RunFactory(
         }
 
         var isOrdered = ready.IsOrdered(in ticket);
-        if (isOrdered && runs.Wheel.Time < entry.ClockMs && runs.Wheel.NextDue <= entry.ClockMs)
+        if (entry.RequestMs > entry.ClockMs
+            || (isOrdered && runs.Wheel.Time < entry.ClockMs && runs.Wheel.NextDue <= entry.ClockMs))
         {
-            // The wheel may still hold an overdue job of the same key, which this job must not overtake.
-            var slot = runs.AddRow(ticket.At(entry.ClockMs), RunState.Scheduled);
+            // The clock of a paused cluster has not reached the job yet. Or the wheel may still hold an overdue job of
+            // the same key, which this job must not overtake.
+            var slot = runs.AddRow(ticket.At(entry.RequestMs), RunState.Scheduled);
             runs.Change(slot).DelayEra = entry.Era;
             moves.PutInPlace(slot);
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);

@@ -288,7 +288,7 @@ internal sealed partial class ProposalLanes : IDisposable
 
     private void Compose(PendingEntry entry, bool hasCapacityForBulk)
     {
-        entry.Writer.Begin(entry.Term, entry.NowMs, _level, _clock.Rewinds);
+        entry.Writer.Begin(entry.Term, _clock.IsPaused ? _clock.RequestMs() : entry.NowMs, _level, _clock.Rewinds);
         foreach (var source in _sources)
         {
             source.AddFirst(entry);

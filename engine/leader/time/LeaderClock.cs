@@ -23,6 +23,7 @@ internal sealed class LeaderClock(TimeProvider time)
     private long? _agreedOffset;
     private long _epochUnixMs;
     private long _floorMs;
+    private long _requestMs;
 
     /// <summary>Cluster time (as Unix time) minus the boot clock, in ticks.</summary>
     public long OffsetTicks { get; private set; }
@@ -153,6 +154,22 @@ internal sealed class LeaderClock(TimeProvider time)
     {
         _floorMs = Math.Max(_floorMs, ToEngineMs(Read()));
         return _floorMs;
+    }
+
+    /// <summary>
+    /// The timestamp of the next log entry: cluster time, or the members' time while the cluster is paused, so that new
+    /// work does not count from the backup's time.
+    /// </summary>
+    public long RequestMs()
+    {
+        if (!IsPaused || DelaysFromMs is not { } ms)
+        {
+            return NowMs();
+        }
+
+        // Measurements vary, and a slightly lower one would let a job overtake its predecessor in an ordered queue.
+        var isNoise = ms < _requestMs && _requestMs - ms <= (long)ClusterTime.SlightError.TotalMilliseconds;
+        return _requestMs = isNoise ? _requestMs : ms;
     }
 
     /// <summary>The time until this clock reaches <paramref name="dueMs"/>, rounded up to a millisecond.</summary>

@@ -29,7 +29,7 @@ public sealed class PausedClusterTests : IDisposable
 
         Assert.True(_group.Runtime.IsPaused);
         Assert.Equal((held, held), (_group.Runtime.NowMs, _group.Read(static engine => engine.Clock.NowMs)));
-        Assert.Equal(3, Count(static queue => queue.Scheduled));
+        Assert.Equal(4, Count(static queue => queue.Scheduled));
         Assert.Equal(ResultCode.ClusterPaused, RejectionOfWorker());
 
         Release();
@@ -68,6 +68,46 @@ public sealed class PausedClusterTests : IDisposable
         Assert.Equal(1, Count(static queue => queue.Succeeded));
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(true, 1)]
+    [InlineData(false, 0)]
+    public void A_start_deadline_counts_from_the_submission_during_the_pause(bool isDelay, long dueMs)
+    {
+        Restore();
+        _group.Rest(TimeSpan.FromHours(2));
+        var job = new NewJob { DueIsDelay = isDelay, DueMs = dueMs, Spec = new JobSpec { StartDeadlineMs = 45_000 } };
+        _group.Run(() => _group.Runtime.ProposeAsync("test", new SubmitJobs("default", ["q"], [job])));
+        _group.Rest(TimeSpan.FromSeconds(20));
+
+        Release();
+
+        _group.Rest(TimeSpan.FromSeconds(24));
+        Assert.Equal(1, Count(static queue => queue.Ready));
+        _group.Rest(TimeSpan.FromSeconds(2));
+        Assert.Equal(0, Count(static queue => queue.Ready));
+    }
+
+    [Fact]
+    public void Jobs_of_the_pause_keep_their_order_if_the_measured_time_varies()
+    {
+        Restore();
+        _group.Rest(TimeSpan.FromHours(2));
+        var seqs = new List<long>();
+        foreach (var aheadMs in (int[])[300, 0, 200, 100])
+        {
+            _group.ClocksAhead = TimeSpan.FromMilliseconds(aheadMs);
+            _group.FollowClocks(_group.ClocksAhead);
+            _group.Run(async () => seqs.AddRange(await _group.SubmitAsync("default", "q", 2)));
+        }
+
+        Release();
+        var worker = Open(slots: 1);
+        _group.Rest(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(seqs, worker.Started.OrderBy(static start => start.Value).Select(static start => start.Key));
+    }
+
     [Fact]
     public void A_second_resume_changes_nothing()
     {
@@ -97,10 +137,10 @@ public sealed class PausedClusterTests : IDisposable
     private void Release() => _group.Run(() => _group.Runtime.ReleaseAsync(
         "test", new ClockReading(_group.Time.WallOffsetTicks() - _group.Time.WallOffset.Ticks)));
 
-    private FixedDurationWorker Open()
+    private FixedDurationWorker Open(int slots = 10)
     {
         FixedDurationWorker? worker = null;
-        _group.Run(async () => worker = await _group.OpenAsync("default", "q", 10, 0, Handler));
+        _group.Run(async () => worker = await _group.OpenAsync("default", "q", slots, 0, Handler));
         return worker!;
     }
 
