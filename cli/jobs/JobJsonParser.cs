@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
@@ -40,12 +41,20 @@ internal static class JobJsonParser
         }
     }
 
-    /// <summary>Whether a line of <c>job list</c> output describes a succeeded, cancelled or expired job.</summary>
-    public static bool HadEnded(string line)
+    /// <summary>The state and attempts in a line that <see cref="Parse"/> accepts, if it has them.</summary>
+    public static (JobState State, int Attempts) ProgressOf(string line)
     {
         using var document = JsonDocument.Parse(line);
-        return document.RootElement.TryGetProperty("state", out var state)
-            && state.GetString() is "SUCCEEDED" or "CANCELLED" or "EXPIRED";
+        if (!document.RootElement.TryGetProperty("state", out var name))
+        {
+            return default;
+        }
+
+        var attempts = document.RootElement.TryGetProperty("attempts", out var number) ? number.ToString() : "0";
+        return Enum.TryParse<JobState>(name.ToString(), ignoreCase: true, out var state)
+            && int.TryParse(attempts, CultureInfo.InvariantCulture, out var count)
+            ? (state, count)
+            : throw new UsageException("field \"state\" or \"attempts\" is not as 'job list' writes it.");
     }
 
     /// <summary>Returns the job's JSON without the fields that a submit request does not accept.</summary>
@@ -90,6 +99,9 @@ internal static class JobJsonParser
         "deleted" => field.Value.ValueKind == JsonValueKind.False
             ? false
             : throw new UsageException("this job was deleted, so its payload is gone. List it from a backup instead."),
+        "redacted" => field.Value.ValueKind == JsonValueKind.False
+            ? false
+            : throw new UsageException("this job was listed without its payload. Use a role that may read it."),
         _ => !isListed || !IsOfCourse(field.Name),
     };
 

@@ -14,22 +14,19 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private const int LinesPerRound = 4_000;
     private const int WarningsMax = 20;
 
-    private const string Again = "again-";
-
     // Lines from a pipe are batched if they arrive within this time.
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(50);
 
-    private readonly List<(int Line, JobRequest Job)> _round = [];
+    private readonly List<JobLine> _round = [];
+    private readonly JobRecovery? _recovery = isAgain ? new(commandContext) : null;
     private readonly string _name = InputFile.NameOf(from);
     private Task _sendBy = Task.CompletedTask;
     private int _taken;
     private int _duplicates;
     private int _rejected;
 
-    // With --new-ids, _leftOut counts jobs skipped because the original still exists or has finished. _cancelled counts
-    // jobs that were already submitted under their new ID and then cancelled.
-    private int _leftOut;
-    private int _cancelled;
+    // Jobs that were not created, because their unique key is taken or already has their version.
+    private int _skipped;
 
     // The number of jobs that were sent but got no response, so their outcome is unknown.
     private int _unknown;
@@ -40,6 +37,8 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
     // The line of the first job that was rejected for any reason, or whose outcome is unknown.
     private int? _firstFailedLine;
+
+    private int Rejected => _recovery?.Rejected ?? _rejected;
 
     public async Task<int> RunAsync(CancellationToken stop)
     {
@@ -62,14 +61,14 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         Summarize();
         return stop.IsCancellationRequested ? ExitCodes.Interrupted
             : _unknown > 0 ? ExitCodes.Unavailable
-            : _rejected + _cancelled > 0 ? ExitCodes.Rejected
+            : Rejected > 0 ? ExitCodes.Rejected
             : ExitCodes.Ok;
     }
 
     private async Task<int> CheckAsync(CancellationToken stop)
     {
         var lines = 0;
-        await foreach (var _ in ReadAsync(isSending: false, stop))
+        await foreach (var _ in ReadAsync(stop))
         {
             lines++;
         }
@@ -81,7 +80,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     {
         // The enumerator is never disposed, because at exit a read may still be blocked on the pipe and cannot be
         // cancelled.
-        var lines = ReadAsync(isSending: true, stop).GetAsyncEnumerator(CancellationToken.None);
+        var lines = ReadAsync(stop).GetAsyncEnumerator(CancellationToken.None);
         try
         {
             while (await ReadNextAsync(lines, report, stop))
@@ -109,7 +108,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     /// -f' may never fill a batch.
     /// </summary>
     private async Task<bool> ReadNextAsync(
-        IAsyncEnumerator<(int Line, JobRequest Job)> lines, Action<int> report, CancellationToken stop)
+        IAsyncEnumerator<JobLine> lines, Action<int> report, CancellationToken stop)
     {
         var next = lines.MoveNextAsync().AsTask();
         if (_round.Count > 0 && await Task.WhenAny(next, _sendBy) != next)
@@ -137,69 +136,32 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
         try
         {
-            if (isAgain)
+            foreach (var (line, result) in await (_recovery?.SubmitAsync(_round, stop) ?? SubmitRoundAsync(stop)))
             {
-                await LeaveOutKnownAsync(stop);
-            }
-
-            var results = await commandContext.Client.SubmitManyAsync(
-                [.. _round.Select(static line => line.Job)], stop);
-            for (var i = 0; i < results.Count; i++)
-            {
-                Tally(_round[i].Line, _round[i].Job, results[i]);
-                if (isAgain && results[i].Job is { IsDuplicate: true } known)
-                {
-                    _cancelled += await StateOfAsync(known.Id, stop) == JobState.Cancelled ? 1 : 0;
-                }
+                Tally(line.Number, line.Job, result);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested && _round.Count > 0)
         {
             _unknown += _round.Count;
-            _resumeLine ??= _round[0].Line;
+            _resumeLine ??= _round[0].Number;
         }
 
         report(count);
         _round.Clear();
     }
 
-    /// <summary>
-    /// For --new-ids: removes jobs from the batch if the original job still exists and was not cancelled, because they
-    /// would run twice.
-    /// </summary>
-    private async Task LeaveOutKnownAsync(CancellationToken stop)
-    {
-        var count = _round.Count;
-        var states = await Task.WhenAll(_round.Select(line => line.Job.Id is { } id
-            ? StateOfAsync(id[Again.Length..], stop)
-            : Task.FromResult<JobState?>(null)));
-        for (var i = count - 1; i >= 0; i--)
-        {
-            if (states[i] is not (null or JobState.Cancelled))
-            {
-                _round.RemoveAt(i);
-            }
-        }
-
-        Interlocked.Add(ref _leftOut, count - _round.Count);
-    }
-
-    private async Task<JobState?> StateOfAsync(string id, CancellationToken stop)
-    {
-        try
-        {
-            return (await commandContext.Client.GetAsync(id, stop)).State;
-        }
-        catch (SchedException error) when (error.Reason == ErrorReasons.JobNotFound)
-        {
-            return null;
-        }
-    }
+    private async Task<(JobLine Line, SubmitResult Result)[]> SubmitRoundAsync(CancellationToken stop) =>
+        [.. _round.Zip(await commandContext.Client.SubmitManyAsync([.. _round.Select(static it => it.Job)], stop))];
 
     private void Tally(int line, JobRequest request, SubmitResult result)
     {
         _firstFailedLine ??= result.Job is null ? line : null;
-        if (result.Job is { } job)
+        if (result.Job is { IsExisting: true } or { Superseded: true })
+        {
+            _skipped++;
+        }
+        else if (result.Job is { } job)
         {
             _taken++;
             _duplicates += job.IsDuplicate ? 1 : 0;
@@ -220,7 +182,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             }
         }
 
-        if (commandContext.Printer.IsJson)
+        if (_recovery is null && commandContext.Printer.IsJson)
         {
             commandContext.Environment.Out.WriteLine(result.Job is { } taken
                 ? Printer.Line(SubmitCommand.ToMessage(taken))
@@ -230,7 +192,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
     private void Warn(int line, SubmitResult result, bool isFirst)
     {
-        if (isFirst && !commandContext.Printer.IsJson)
+        if (isFirst && _recovery is null && !commandContext.Printer.IsJson)
         {
             commandContext.Environment.Error.WriteLine(
                 $"{_name}, line {line}: job '{result.Id}': {ErrorReport.Of(result.Error!)}");
@@ -245,49 +207,41 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         ["message"] = rejected.Error.Message,
     };
 
+    private JsonObject SummaryAsJson()
+    {
+        var summary = _recovery is null
+            ? new JsonObject { ["submitted"] = _taken, ["duplicates"] = _duplicates }
+            : new JsonObject { ["created"] = _recovery.Created };
+        summary["skipped"] = _recovery?.Skipped ?? _skipped;
+        summary["rejected"] = Rejected;
+        summary["unknown"] = _unknown;
+        summary["resume_from_line"] = _resumeLine;
+        summary["complete"] = _resumeLine is null;
+        return summary;
+    }
+
     private void Summarize()
     {
         var error = commandContext.Environment.Error;
         if (commandContext.Printer.IsJson)
         {
-            var summary = new JsonObject
-            {
-                ["submitted"] = _taken,
-                ["duplicates"] = _duplicates,
-                ["rejected"] = _rejected,
-                ["unknown"] = _unknown,
-                ["resume_from_line"] = _resumeLine,
-                ["complete"] = _resumeLine is null,
-            };
-            if (isAgain)
-            {
-                (summary["skipped"], summary["cancelled"]) = (_leftOut, _cancelled);
-            }
-
-            error.WriteLine(Printer.Line(summary));
+            error.WriteLine(Printer.Line(SummaryAsJson()));
             return;
         }
 
-        if (_rejected > WarningsMax)
+        if (_recovery is null && _rejected > WarningsMax)
         {
             error.WriteLine($"... and {Count(_rejected - WarningsMax)} more.");
         }
 
-        error.WriteLine(
-            $"Submitted {Count(_taken, "job")} ({Count(_duplicates)} already existed), {Count(_rejected)} "
+        error.WriteLine(_recovery is null
+            ? $"Submitted {Count(_taken, "job")} ({Count(_duplicates)} already existed), {Count(Rejected)} rejected."
+            : $"Created {Count(_recovery.Created, "job")}, {Count(_recovery.Skipped)} skipped, {Count(Rejected)} "
                 + "rejected.");
-        if (_leftOut > 0)
+        if (_recovery is null && _skipped > 0)
         {
             error.WriteLine(
-                $"Skipped {Count(_leftOut)} jobs that had finished or still exist in the cluster: they would run "
-                + "twice.");
-        }
-
-        if (_cancelled > 0)
-        {
-            error.WriteLine(
-                $"{Count(_cancelled)} jobs with these new IDs have since been cancelled and will not run. To resubmit "
-                + "them, give them different IDs in the file.");
+                $"Skipped {Count(_skipped, "job")} whose unique key is taken, or has the same or a higher version.");
         }
 
         if (_resumeLine is not null)
@@ -300,8 +254,8 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         }
     }
 
-    private async IAsyncEnumerable<(int Line, JobRequest Job)> ReadAsync(
-        bool isSending, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken stop)
+    private async IAsyncEnumerable<JobLine> ReadAsync(
+        [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken stop)
     {
         using var file = InputFile.Open(commandContext.Environment, from, "--from");
         var line = 0;
@@ -313,25 +267,17 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
                 continue;
             }
 
-            var job = Parse(line, text);
-            if (isAgain && JobJsonParser.HadEnded(text))
-            {
-                // Interlocked, because a batch that is being sent may update the counter concurrently.
-                Interlocked.Add(ref _leftOut, isSending ? 1 : 0);
-            }
-            else
-            {
-                yield return (line, job);
-            }
+            yield return Parse(line, text);
         }
     }
 
-    private JobRequest Parse(int line, string text)
+    private JobLine Parse(int line, string text)
     {
         try
         {
             var job = JobJsonParser.Parse(text, commandContext.Namespace);
-            return isAgain && job.Id is not null ? job with { Id = Again + job.Id } : job;
+            var (state, attempts) = _recovery is null ? default : JobJsonParser.ProgressOf(text);
+            return new JobLine(line, job, state, attempts);
         }
         catch (UsageException error)
         {
@@ -341,7 +287,8 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
     private async Task WithProgressAsync(int? total, Func<Action<int>, Task> work)
     {
-        if (!commandContext.Environment.IsErrorTerminal || commandContext.Printer.IsJson)
+        // A recovery prints every line, which would tear a progress bar.
+        if (!commandContext.Environment.IsErrorTerminal || commandContext.Printer.IsJson || _recovery is not null)
         {
             await work(static _ => { });
             return;

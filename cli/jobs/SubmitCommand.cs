@@ -17,7 +17,8 @@ internal sealed class SubmitCommand
     {
         Description =
             "With --from: give each job a new ID, 'again-' plus its old ID, because IDs cannot be reused. Use it for "
-            + "jobs that were cancelled or deleted after the file was written.",
+            + "jobs that were cancelled or deleted after the file was written. Reports each line as created, skipped "
+            + "or rejected.",
     };
 
     private readonly Option<string?> _type = new("--type", "-t")

@@ -64,7 +64,7 @@ public sealed class CommandTests
         Assert.Equal(2, terminal.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         Assert.Equal(
             """
-            {"submitted":2,"duplicates":0,"rejected":0,"unknown":0,"resume_from_line":null,"complete":true}
+            {"submitted":2,"duplicates":0,"skipped":0,"rejected":0,"unknown":0,"resume_from_line":null,"complete":true}
             """,
             terminal.Error.Trim());
     }

@@ -25,6 +25,7 @@ public sealed class JsonFieldTests
     [Theory]
     [InlineData("job submit -t t")]
     [InlineData("job submit --from -")]
+    [InlineData("job submit --from - --new-ids")]
     [InlineData("job get a")]
     [InlineData("job get a --attempts")]
     [InlineData("job log a")]

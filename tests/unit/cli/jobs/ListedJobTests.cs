@@ -86,6 +86,7 @@ public sealed class ListedJobTests
     [Theory]
     [InlineData("namespace", "\"shop\"", "--namespace")]
     [InlineData("deleted", "true", "")]
+    [InlineData("redacted", "true", "")]
     public async Task A_job_that_cannot_be_resubmitted_unchanged_is_rejected(string field, string value, string data)
     {
         var line = JsonNode.Parse((await ListAsync()).Split('\n')[0])!;

@@ -1,0 +1,145 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using Sched.Sdk;
+
+namespace Sched.Cli.Jobs;
+
+/// <summary>
+/// <c>job submit --from --new-ids</c>: submits listed jobs again that were deleted or cancelled since, and prints the
+/// outcome of every line. It never repeats a job that is known to have run, and never replaces another job.
+/// </summary>
+internal sealed class JobRecovery(CommandContext context)
+{
+    private const string Prefix = "again-";
+    private const int IdCharsMax = 128;
+    private const int HashBytes = 8;
+
+    private const string IsCreated = "created";
+    private const string IsSkipped = "skipped";
+    private const string IsRejected = "rejected";
+    private const string IsUnknown = "unknown";
+
+    private sealed record Outcome(string Kind, string Reason, string Message);
+
+    public int Created { get; private set; }
+
+    public int Skipped { get; private set; }
+
+    public int Rejected { get; private set; }
+
+    /// <summary>Recovers the jobs in order. Returns the lines that were sent, with the cluster's responses.</summary>
+    public async Task<(JobLine Line, SubmitResult Result)[]> SubmitAsync(
+        IReadOnlyList<JobLine> lines, CancellationToken stop)
+    {
+        var originals = await Task.WhenAll(lines.Select(line => FindAsync(line.Job.Id, stop)));
+        var skips = lines.Zip(originals, WhySkip).ToArray();
+        var sent = lines.Where((_, i) => skips[i] is null).ToArray();
+        var results = await context.Client.SubmitManyAsync([.. sent.Select(static line => CopyOf(line.Job))], stop);
+        var next = 0;
+        for (var i = 0; i < lines.Count; i++)
+        {
+            var result = skips[i] is null ? results[next++] : null;
+            Report(lines[i], result, skips[i] ?? await OutcomeOfAsync(result!, originals[i], stop));
+        }
+
+        return [.. sent.Zip(results)];
+    }
+
+    private static Outcome? WhySkip(JobLine line, JobInfo? original) => original switch
+    {
+        _ when line.State > JobState.Leased =>
+            new(IsSkipped, "HAD_FINISHED", $"It was already {NameOf(line.State)} when it was listed."),
+        { IsFinished: false } => new(IsSkipped, "STILL_EXISTS", $"It is {NameOf(original.State)}."),
+        { State: not JobState.Cancelled } =>
+            new(IsSkipped, "FINISHED_SINCE", $"It has since become {NameOf(original.State)}."),
+        { ReplacedBy.Length: > 0 } =>
+            new(IsSkipped, "REPLACED", $"Job '{original.ReplacedBy}' has replaced it under its unique key."),
+        _ when line.Job.Delivery == Delivery.AtMostOnce
+            && (line.State == JobState.Leased || original?.Attempts > line.Attempts) =>
+            new(IsSkipped, "MAY_HAVE_RUN", "It is AT_MOST_ONCE, and a worker has had it."),
+        _ => null,
+    };
+
+    // The cluster already has the listed version of a unique key, and would ignore it. And a job that holds the key now
+    // may be newer than the listed job, so it must not be replaced.
+    private static JobRequest CopyOf(JobRequest job) => job with
+    {
+        Id = job.Id is { } id ? NewIdOf(id) : null,
+        Unique = job.Unique is { } key ? key with { Version = 0, OnConflict = UniqueConflict.ReturnExisting } : null,
+    };
+
+    // The new ID depends only on the old ID, which makes the command safe to repeat.
+    private static string NewIdOf(string id)
+    {
+        if (Prefix.Length + id.Length <= IdCharsMax)
+        {
+            return Prefix + id;
+        }
+
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)).AsSpan(0, HashBytes));
+        return $"{Prefix}{id[..(IdCharsMax - Prefix.Length - hash.Length)]}{hash}";
+    }
+
+    private static string NameOf(JobState state) => state.ToString().ToUpperInvariant();
+
+    private async Task<Outcome> OutcomeOfAsync(SubmitResult result, JobInfo? original, CancellationToken stop)
+    {
+        if (result.Job is not { } job)
+        {
+            var error = ErrorReport.Of(result.Error!);
+            return new(error.ExitCode == ExitCodes.Unavailable ? IsUnknown : IsRejected, error.Reason, error.Message);
+        }
+
+        if (job.IsExisting)
+        {
+            return new(
+                IsSkipped, "KEY_TAKEN",
+                $"Job '{job.Id}' holds its unique key. To run both, repeat this command when that job has finished.");
+        }
+
+        if (job.IsDuplicate)
+        {
+            return await FindAsync(job.Id, stop) is { State: not JobState.Cancelled }
+                ? new(IsSkipped, "ALREADY_RECOVERED", $"It was already submitted as '{job.Id}'.")
+                : new(
+                    IsRejected, "COPY_CANCELLED",
+                    $"Its copy '{job.Id}' was cancelled or deleted too. Give it a different ID in the file.");
+        }
+
+        return original is { Batch.Length: > 0 }
+            ? new(IsCreated, "LEFT_BATCH", $"It is now '{job.Id}', and no longer belongs to batch '{original.Batch}'.")
+            : new(IsCreated, "RECOVERED", $"It is now '{job.Id}'.");
+    }
+
+    private async Task<JobInfo?> FindAsync(string? id, CancellationToken stop)
+    {
+        try
+        {
+            return string.IsNullOrEmpty(id) ? null : await context.Client.GetAsync(id, stop);
+        }
+        catch (SchedException error) when (error.Reason == ErrorReasons.JobNotFound)
+        {
+            return null;
+        }
+    }
+
+    private void Report(JobLine line, SubmitResult? result, Outcome outcome)
+    {
+        Created += outcome.Kind == IsCreated ? 1 : 0;
+        Skipped += outcome.Kind == IsSkipped ? 1 : 0;
+        Rejected += outcome.Kind == IsRejected ? 1 : 0;
+        context.Environment.Out.WriteLine(context.Printer.IsJson
+            ? Printer.Line(new JsonObject
+            {
+                ["line"] = line.Number,
+                ["id"] = line.Job.Id ?? "",
+                ["outcome"] = outcome.Kind,
+                ["new_id"] = outcome.Kind == IsCreated ? result!.Job!.Id : "",
+                ["reason"] = outcome.Reason,
+                ["message"] = outcome.Message,
+            })
+            : PlainText.Line(
+                $"Line {line.Number}, job '{line.Job.Id}': {outcome.Kind}. {outcome.Reason}: {outcome.Message}"));
+    }
+}

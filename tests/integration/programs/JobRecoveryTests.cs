@@ -1,0 +1,124 @@
+using System.Text.Json.Nodes;
+using Sched.Tests.Integration.Server;
+using Sched.Tests.Nodes;
+using Sched.V1;
+using Xunit;
+
+namespace Sched.Tests.Integration.Programs;
+
+/// <summary>"Recover deleted jobs" in the backup guide: every line has an outcome, and no job runs twice.</summary>
+public sealed class JobRecoveryTests
+{
+    private const string Once = ",'delivery':'AT_MOST_ONCE'";
+    private static readonly string LongId = new('x', 128);
+
+    [Fact]
+    public async Task Each_listed_job_is_created_skipped_or_rejected_with_a_reason()
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var (node, backup, lines) = (cluster[0], cluster.PathOf("backup"), cluster.PathOf("deleted.jsonl"));
+        using var http = JsonApi.Connect(node);
+        var api = new JsonApi(http, secret: null);
+        await FillAsync(node, api);
+        await RunAsync(node.Address, "backup", backup);
+        await ChangeAsync(node, api);
+        var address = $"127.0.0.1:{Ports.Hold()}";
+        using var opened = new RunningProgram(Checkout.Schedd, ["restore", backup, "--dev", "--api", address]);
+        await opened.WaitForOutputAsync(address);
+        var listed = await RunAsync(address, "job", "list", "-o", "json");
+        opened.Signal(UnixSignal.Terminate);
+        await opened.EndAsync();
+        await File.WriteAllTextAsync(lines, listed.Out, TestContext.Current.CancellationToken);
+
+        var (code, outcomes) = await RecoverAsync(node, lines);
+
+        string[] expected =
+        [
+            "b/member created LEFT_BATCH", "dead skipped HAD_FINISHED", "done skipped FINISHED_SINCE",
+            "kept skipped STILL_EXISTS", "keyed created RECOVERED", "leased skipped MAY_HAVE_RUN",
+            "plain created RECOVERED", "replaced skipped REPLACED", "started skipped MAY_HAVE_RUN",
+            "taken skipped KEY_TAKEN", $"{LongId} created RECOVERED",
+        ];
+        Assert.Equal(expected, outcomes);
+        Assert.Equal(0, code);
+        var waiting = await Task.WhenAll(((string[])["again-keyed", "newer", "newest"]).Select(node.Api.GetAsync));
+        Assert.All(waiting, static job => Assert.Equal(JobState.Ready, job.State));
+
+        await node.Api.CancelAsync("again-plain");
+        (code, outcomes) = await RecoverAsync(node, lines);
+
+        Assert.Equal(1, code);
+        Assert.Contains("plain rejected COPY_CANCELLED", outcomes);
+        Assert.Equal(3, outcomes.Count(static it => it.EndsWith("ALREADY_RECOVERED", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_superseded_line_does_not_count_as_submitted()
+    {
+        using var cluster = await ScheddCluster.StartAsync(1);
+        var lines = cluster.PathOf("jobs.jsonl");
+        await File.WriteAllLinesAsync(
+            lines,
+            ((int[])[2, 1]).Select(static version => $"{{'type':'t'{Key("k", version)}}}".Replace('\'', '"')),
+            TestContext.Current.CancellationToken);
+
+        var result = await RunAsync(cluster[0].Address, "job", "submit", "--from", lines, "-o", "json");
+
+        var summary = JsonNode.Parse(result.Error)!;
+        Assert.Equal((1, 1), ((int)summary["submitted"]!, (int)summary["skipped"]!));
+    }
+
+    private static async Task FillAsync(ScheddNode node, JsonApi api)
+    {
+        await node.Api.OpenBatchAsync(new OpenBatchRequest { Name = "b" });
+        (string Id, string Fields)[] jobs =
+        [
+            ("plain", ""), (LongId, ""), ("kept", ""), ("done", ""), ("member", ",'batch':'b'"),
+            ("dead", Once), ("leased", Once), ("started", Once),
+            ("keyed", Key("keyed", 5)), ("replaced", Key("replaced", 5)), ("taken", Key("taken", 5)),
+        ];
+        foreach (var (id, fields) in jobs)
+        {
+            await SubmitAsync(api, id, fields);
+        }
+
+        await api.MustAsync($"POST /v1/leases/{await LeaseAsync(api, "dead")}", "{'fail':'charged, then crashed'}");
+        await LeaseAsync(api, "leased");
+    }
+
+    // What happens between the backup and the recovery.
+    private static async Task ChangeAsync(ScheddNode node, JsonApi api)
+    {
+        await api.MustAsync($"POST /v1/leases/{await LeaseAsync(api, "done")}", "{'done':''}");
+        await LeaseAsync(api, "started");
+        await RunAsync(node.Address, "job", "cancel", "leased", "started", "--force");
+        await node.Api.DeleteJobsAsync("plain", LongId, "b/member", "dead", "keyed", "taken");
+        await SubmitAsync(api, "newer", Key("replaced", 6));
+        await SubmitAsync(api, "newest", Key("taken", 6));
+    }
+
+    private static string Key(string key, int version) =>
+        $",'unique':{{'key':'{key}','on_conflict':'LATEST','version':{version}}}";
+
+    private static Task<JsonNode> SubmitAsync(JsonApi api, string id, string fields) =>
+        api.MustAsync("POST /v1/jobs", $"{{'id':'{id}','type':'t','queue':'{id}'{fields}}}");
+
+    private static async Task<string> LeaseAsync(JsonApi api, string queue) => (string)(await api.MustAsync(
+        $"POST /v1/queues/{queue}:poll", $"{{'session':'{Guid.NewGuid()}','wait':'20s'}}"))["jobs"]![0]!["lease"]!;
+
+    private static async Task<(int Code, string[] Outcomes)> RecoverAsync(ScheddNode node, string lines)
+    {
+        var result = await RunAsync(node.Address, "job", "submit", "--from", lines, "--new-ids", "-o", "json");
+        var rows = result.Out.Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(static line => JsonNode.Parse(line)!).ToArray();
+        Assert.Equal(Enumerable.Range(1, rows.Length), rows.Select(static row => (int)row["line"]!));
+        var outcomes = rows.Select(static row => $"{row["id"]} {row["outcome"]} {row["reason"]}");
+        return (result.ExitCode, [.. outcomes.Order(StringComparer.Ordinal)]);
+    }
+
+    private static async Task<ProcessResult> RunAsync(string address, params string[] words)
+    {
+        using var program = new RunningProgram(Checkout.Schedctl, words, $"http://{address}");
+        return await program.EndAsync();
+    }
+}
