@@ -6,6 +6,11 @@ internal sealed class LogHooks
     /// <summary>Called after a higher term is stored and before the library steps down.</summary>
     public Func<Task>? TermRaised { get; set; }
 
+    /// <summary>
+    /// Called after an election is won and before the library becomes leader, with the index of the term's first entry.
+    /// </summary>
+    public Func<long, Task>? Elected { get; set; }
+
     /// <summary>Called before the leader sends to a peer.</summary>
     public Func<CancellationToken, Task>? Replicating { get; set; }
 

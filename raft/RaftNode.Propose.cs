@@ -101,11 +101,14 @@ public sealed partial class RaftNode
     }
 
     // Raises Leading once the new leader's initial no-op entry is applied, because all entries of earlier terms are
-    // then applied too.
+    // then applied too. The library appends that entry while it is still a candidate, and a sole member can apply it
+    // before the library has finished its transition, so this waits for both.
     private async Task AnnounceAsync(long term, long noOpIndex)
     {
+        CancellationToken leadership;
         try
         {
+            leadership = await Cluster.WaitForLeadershipAsync(_stopping.Token).ConfigureAwait(false);
             await Log.WaitForApplyAsync(noOpIndex, _stopping.Token).ConfigureAwait(false);
         }
         catch (Exception)
@@ -114,7 +117,6 @@ public sealed partial class RaftNode
             return;
         }
 
-        var leadership = LeadershipToken;
         if (LeaderTerm != term)
         {
             return;

@@ -91,6 +91,11 @@ internal abstract partial class DurableLog
 
         _appended.Set();
         Won?.Invoke(entry.Term, index);
+        if (_hooks.Elected is { } hook)
+        {
+            await hook(index).ConfigureAwait(false);
+        }
+
         return index;
     }
 
