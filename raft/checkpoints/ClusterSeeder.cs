@@ -24,6 +24,11 @@ public static class ClusterSeeder
             : throw new IOException($"'{outside.Path}' is not a checkpoint file.");
     }
 
+    /// <summary>The members of the cluster in which a checkpoint was taken.</summary>
+    /// <exception cref="IOException">The manifest is corrupt.</exception>
+    public static IReadOnlyList<ClusterMember> MembersOf(ReadOnlySpan<byte> manifest) =>
+        ClusterMember.ReadList(CheckpointManifest.Decode(manifest, "The list of files").Members);
+
     /// <summary>
     /// Makes a checkpoint the new cluster's initial state. Its files must already be in the data directory.
     /// </summary>

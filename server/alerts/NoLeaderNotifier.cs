@@ -44,7 +44,7 @@ internal sealed class NoLeaderNotifier(
         }
 
         var error = route.NoLeader();
-        if (route.Leader is null && silentFor >= (error.Reason == ErrorReason.DiskFull ? FullTimeout : Timeout))
+        if (route.ServingLeader is null && silentFor >= (error.Reason == ErrorReason.DiskFull ? FullTimeout : Timeout))
         {
             // The ID uses the last leader's term, so it is the same on all nodes.
             _leaderlessPeriod = _leaderlessPeriod is { OverAt: null } ? _leaderlessPeriod : new LeaderlessPeriod(
@@ -52,7 +52,7 @@ internal sealed class NoLeaderNotifier(
                 now - silentFor, []);
             await NotifyAsync(_leaderlessPeriod, error, isOver: false, token);
         }
-        else if (_leaderlessPeriod is { } last && route.Leader is not null)
+        else if (_leaderlessPeriod is { } last && route.ServingLeader is not null)
         {
             last.OverAt ??= now;
             last.Told.IntersectWith(targets.All.Select(static target => target.Name));

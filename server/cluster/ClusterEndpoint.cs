@@ -33,14 +33,18 @@ internal sealed partial class ClusterEndpoint(
     /// <summary>Bootstraps a single-node cluster. Returns false if this node already belongs to a cluster.</summary>
     public Func<Task<bool>> Initialize { get; set; } = static () => Task.FromResult(false);
 
+    /// <summary>Null if the node has no data directory, and so cannot have been restored.</summary>
+    public OldClusterDetector? OldCluster { get; set; }
+
     public override async Task<InitClusterResponse> InitCluster(
         InitClusterRequest request, ServerCallContext context) => new() { IsCreated = await Initialize() };
 
     // Served from this node's memory, so that it works without a leader.
-    public override Task<V1.Cluster> GetCluster(GetClusterRequest request, ServerCallContext context)
+    public override async Task<V1.Cluster> GetCluster(GetClusterRequest request, ServerCallContext context)
     {
         // A node that is not in a cluster has nothing to report. The caller can try other nodes.
         ThrowIf(status.IsOutside ? Outside(node.Settings.Name) : null);
+        var leader = await route.FindServingLeaderAsync(context.CancellationToken);
         var (isBootstrapped, id, epoch, clock, live, sessions, level, next) = node.Host.Read(static engine => (
             engine.IsBootstrapped, engine.ClusterId, engine.EpochUnixMs, engine.Clock.NowMs, engine.Runs.LiveCount,
             engine.Sessions.Open.Count, engine.Level, FeatureLevelMonitor.Next(engine)));
@@ -50,7 +54,7 @@ internal sealed partial class ClusterEndpoint(
             Name = node.Settings.Cluster,
             ClusterId = isBootstrapped ? id.ToString() : "",
             Term = own.Term,
-            Leader = route.Leader ?? "",
+            Leader = leader ?? "",
             Clock = isBootstrapped ? Times.ToTimestamp(epoch, clock) : null,
             UnfinishedJobs = live,
             Sessions = sessions,
@@ -79,7 +83,7 @@ internal sealed partial class ClusterEndpoint(
             ? null
             : Times.ToDuration((long)node.Runtime.SilentFor.TotalMilliseconds);
         cluster.UntrustedClockJump = heldMs > 0 ? Times.ToDuration(heldMs) : null;
-        return Task.FromResult(cluster);
+        return cluster;
     }
 
     public override Task<AcceptTimeResponse> AcceptTime(AcceptTimeRequest request, ServerCallContext context) =>
@@ -115,6 +119,7 @@ internal sealed partial class ClusterEndpoint(
         node.Scheduler.RunAsync(async () =>
         {
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
+            await ThrowIfOldClusterRunsAsync(context.CancellationToken);
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var agreed = ClockMonitor.AgreedTime(node.Time, peers) ?? throw NoClockQuorum("").ToException();
             var agreedMs = ReportedClusterTime.MsOf(agreed.OffsetTicks, node.Time) - epoch;
@@ -244,6 +249,15 @@ internal sealed partial class ClusterEndpoint(
         Math.Abs(Times.CeilingMs(confirmed) - agreedUnixMs) <= ConfirmedMsMax
             ? null
             : NoClockQuorum(" on the time that was confirmed"));
+
+    // Startup has checked this too, but an old node may have come back since.
+    private async Task ThrowIfOldClusterRunsAsync(CancellationToken token)
+    {
+        if (node.Runtime.IsPaused && OldCluster is not null && await OldCluster.FindAsync(token) is { } old)
+        {
+            throw OldClusterRunning(old.Name, $"{old.Peer}").ToException();
+        }
+    }
 
     private async Task<IPEndPoint> EndPointOfAsync(string field, string text, CancellationToken token) =>
         await MemberAddress.FindEndPointAsync(text, Dns.GetHostAddressesAsync, node.Time, token)

@@ -24,7 +24,9 @@ internal sealed class NodeMetrics : IDisposable
         var build = new Measurement<long>(1, new("version", BuildInfo.Version), new("sched.node", node.Settings.Name));
         _meter.CreateObservableGauge("sched.build.info", () => build, "", "1, with the version and the node's name.");
         Gauge("sched.is_leader", "", "1 if this node is the leader.", () => node.IsLeading ? 1 : 0);
-        Gauge("sched.has_leader", "", "1 if this node knows the leader.", () => route.Leader is null ? 0 : 1);
+        Gauge(
+            "sched.has_leader", "", "1 if this node knows a serving leader.",
+            () => route.ServingLeader is null ? 0 : 1);
         AddRaft(peers, raft);
         var disk = status.Disk;
         Gauge("sched.raft.log.size", "By", "Size of the log's files.", () => disk.LogBytes);

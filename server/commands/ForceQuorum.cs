@@ -86,6 +86,13 @@ internal static class ForceQuorum
             StoppedNodeCommand.OptionsOf(directory, host, [store, new EngineCheckpointPart(directory, host)]));
         var leading = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
         raft.Leading += leading.SetResult;
+
+        // After an interrupted attempt, the list has only this node.
+        if (raft.Members.Count > 1)
+        {
+            directory.RecordOldMembers(raft.Members);
+        }
+
         raft.StandAlone();
         await raft.StartAsync(CancellationToken.None);
         while (await Task.WhenAny(leading.Task, Task.Delay(Look)) != leading.Task)

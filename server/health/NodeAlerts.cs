@@ -128,7 +128,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// </summary>
     /// <remarks>
     /// <see href="docs/operate/high-availability.md">Add members</see> until there are three. To keep a single node,
-    /// remove the other members from its settings and restart it.
+    /// remove the other members from its settings and restart it. After a restore or <c>force-quorum</c>, also run
+    /// <c>schedctl alert clear NODE REDUNDANCY_LOW</c> once the cluster has resumed.
     /// </remarks>
     public const string RedundancyLow = "REDUNDANCY_LOW";
 

@@ -3,6 +3,7 @@ using System.Text;
 using Grpc.Core;
 using Sched.Raft;
 using Sched.Server.Peers;
+using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
 using Sched.V1;
@@ -37,6 +38,8 @@ internal sealed partial class Bootstrapper(
     /// <summary>Tells the other nodes about this node until it is a member.</summary>
     public required NodeAnnouncer Announcer { get; init; }
 
+    public required OldClusterDetector OldCluster { get; init; }
+
     public void Dispose() => _joining.Dispose();
 
     /// <summary>The members from the settings, in the same order on all nodes.</summary>
@@ -67,7 +70,11 @@ internal sealed partial class Bootstrapper(
                 : node.Settings.Members.Count == 1
                 ? "To create a new cluster instead, run 'schedctl cluster init' on this node"
                 : "To create a new cluster instead, start all members with --bootstrap";
-            Log.Outside(_logger, directory.Path, node.Settings.Name, next);
+
+            // A node whose settings name no other member cannot announce itself, so the commands need its address.
+            var own = node.Settings.Own;
+            var target = node.Settings.Members.Count == 1 ? $"{own.Name}={own.Raft}:{own.Peer.Port}" : own.Name;
+            Log.Outside(_logger, directory.Path, target, $"{own.Name} {target}", next);
         }
 
         status.IsOutside = true;
@@ -166,16 +173,17 @@ internal sealed partial class Bootstrapper(
         }
     }
 
-    // Waits while a configured member runs in another cluster, because both clusters would run the same jobs. An
-    // unreachable member is not waited for, because a restore usually follows the loss of the other nodes.
     private async Task WaitForOldClusterAsync(CancellationToken stopping)
     {
-        while (Array.Find(await Announcer.AskConfiguredAsync(stopping), static it => it.IsInOtherCluster) is { } old)
+        while (await OldCluster.FindAsync(stopping) is { } old)
         {
-            if (status.OldClusterMember != old.Address.Name)
+            if (status.OldClusterMember != old.Name)
             {
-                status.OldClusterMember = old.Address.Name;
-                Log.OldClusterRunning(_logger, old.Address.Name, old.Rejection);
+                status.OldClusterMember = old.Name;
+                Log.OldClusterRunning(_logger, old.Name, $"{old.Peer}");
+
+                // Otherwise 'systemctl start' would hang without a word. Requests now return the reason.
+                ServiceManager.NotifyReady();
             }
 
             await Task.Delay(RetryPause, node.Time, stopping);
@@ -463,16 +471,17 @@ internal sealed partial class Bootstrapper(
     {
         [LoggerMessage(1, LogLevel.Warning,
             "This node is waiting to be added to a cluster because its directory {Folder} is empty. Run "
-            + "'schedctl cluster add {Name}' against a member, or 'schedctl cluster replace' if it was one. {Next}.")]
-        public static partial void Outside(ILogger logger, string folder, string name, string next);
+            + "'schedctl cluster add {Name}' against a member, or 'schedctl cluster replace {Replacement}' if it was "
+            + "one. {Next}.")]
+        public static partial void Outside(ILogger logger, string folder, string name, string replacement, string next);
 
         [LoggerMessage(6, LogLevel.Error, "{Copy}")]
         public static partial void Copied(ILogger logger, string copy);
 
         [LoggerMessage(8, LogLevel.Error,
-            "This restored node does not start while {Name} runs in another cluster, because jobs would run in both. "
-            + "Stop all old nodes and empty their directories. {Why}")]
-        public static partial void OldClusterRunning(ILogger logger, string name, string? why);
+            "This restored node does not start while {Name} at {Address} runs in another cluster, because jobs would "
+            + "run in both. Stop all old nodes and empty their directories.")]
+        public static partial void OldClusterRunning(ILogger logger, string name, string address);
 
         [LoggerMessage(5, LogLevel.Information, "Joining cluster {Id}.")]
         public static partial void Joining(ILogger logger, Guid id);

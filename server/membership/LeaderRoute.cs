@@ -48,6 +48,12 @@ internal sealed class LeaderRoute : IDisposable
         _ => _raft.Leader,
     };
 
+    /// <summary>
+    /// The leader's name if it serves requests; otherwise null. A leader does not serve before it has applied the first
+    /// command of its term, or while its disk is hung.
+    /// </summary>
+    public string? ServingLeader => Leader is { } name && IsServing(name) ? name : null;
+
     /// <summary>True when this node is leader, or about to be, and its disk is responsive.</summary>
     public bool IsHere => _node.Runtime.Term >= 0 && !_status.Disk.IsHung;
 
@@ -134,6 +140,20 @@ internal sealed class LeaderRoute : IDisposable
     }
 
     /// <summary>
+    /// Like <see cref="ServingLeader"/>, but gives a leader that was just elected up to a second to begin serving.
+    /// </summary>
+    public async Task<string?> FindServingLeaderAsync(CancellationToken token)
+    {
+        var start = _node.Time.GetTimestamp();
+        while (Leader is { } name && !IsServing(name) && _node.Time.GetElapsedTime(start) < WaitTimeout)
+        {
+            await Task.Delay(Interval, _node.Time, token);
+        }
+
+        return ServingLeader;
+    }
+
+    /// <summary>
     /// After a leader returns NO_LEADER, as it does during a leadership transfer, waits briefly for the route to
     /// change. Otherwise the caller would use up its retries on the same node.
     /// </summary>
@@ -166,6 +186,7 @@ internal sealed class LeaderRoute : IDisposable
         return _status switch
         {
             { IsOutside: true } => ApiErrors.Outside(name),
+            { OldClusterMember: { } old } => ApiErrors.WaitsForOldCluster(name, old),
             { Stall: { } error } => error,
             { Disk.IsHung: true } => ApiErrors.DiskHung(name),
             _ when full.Length > 0 && members - unreachable.Count - full.Length <= members / 2 =>
@@ -181,6 +202,20 @@ internal sealed class LeaderRoute : IDisposable
     {
         _watch.Dispose();
         _left.Dispose();
+    }
+
+    private bool IsServing(string leader)
+    {
+        if (leader == _node.Settings.Name)
+        {
+            return _node.IsLeading;
+        }
+
+        // Reports arrive only every two seconds. A command that the leader has committed since its last report proves
+        // that it has begun to serve.
+        var (report, term) = (_peers.Find(leader)?.Report, _raft.Term);
+        return (report is { IsLeader: true } && report.Term >= term)
+            || (_node.Host.AppliedTerm == term && _node.Host.AppliedIndex > (report?.AppliedIndex ?? 0));
     }
 
     private bool IsOver((PeerLink, CancellationToken)? route) => route is not null || IsHere || _status.IsStopping;

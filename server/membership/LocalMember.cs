@@ -44,6 +44,11 @@ internal sealed class LocalMember(
     /// <summary>Accepts the report in a peer's request, or throws the reason for rejecting the peer.</summary>
     public async Task AcceptAsync(NodeReport report, IPAddress? from, PeerCertificate? certificate)
     {
+        if (peers.IsOtherCluster(report.ClusterId))
+        {
+            peers.ForeignCaller = MemberAddress.Of(report);
+        }
+
         if (!_access.MayUpdateMembers(certificate))
         {
             throw RejectionOf(report) is { } reason

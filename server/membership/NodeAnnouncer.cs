@@ -30,11 +30,7 @@ internal sealed partial class NodeAnnouncer(
     private volatile bool _hasFoundCluster;
 
     /// <summary>A node's report, or why the two nodes reject each other. Neither if it is unreachable.</summary>
-    internal sealed record Response(MemberAddress Address, NodeReport? Report, string? Rejection)
-    {
-        /// <summary>True if the node has a cluster ID that this node does not have.</summary>
-        public bool IsInOtherCluster { get; init; }
-    }
+    internal sealed record Response(MemberAddress Address, NodeReport? Report, string? Rejection);
 
     /// <summary>True if a member of a cluster responded to the latest announcement.</summary>
     public bool HasFoundCluster => _hasFoundCluster;
@@ -122,10 +118,7 @@ internal sealed partial class NodeAnnouncer(
             var report = await new PeerService.PeerServiceClient(link.Invoker).AnnounceAsync(
                 own, cancellationToken: limit.Token);
             var mismatch = peers.Mismatch(report);
-            return new Response(target, mismatch is null ? report : null, mismatch)
-            {
-                IsInOtherCluster = report.ClusterId.Length > 0 && report.ClusterId != own.ClusterId,
-            };
+            return new Response(target, mismatch is null ? report : null, mismatch);
         }
         catch (RpcException e)
         {

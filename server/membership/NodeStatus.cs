@@ -36,8 +36,8 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     public bool IsWaitingForCopy { get; set; }
 
     /// <summary>
-    /// The configured member that keeps this restored node from starting, because it runs in another cluster; otherwise
-    /// null. Set by <see cref="Bootstrapper"/>.
+    /// The old node that keeps this restored node from starting, because it runs in another cluster; otherwise null.
+    /// Set by <see cref="Bootstrapper"/>.
     /// </summary>
     public string? OldClusterMember { get; set; }
 

@@ -6,7 +6,7 @@ namespace Sched.Server.Membership;
 
 /// <summary>
 /// Decides whether this node is ready, for <c>/health/ready</c>, the gRPC health service and systemd. A ready node is a
-/// member that has caught up with its leader, so a rolling restart can stop the next node.
+/// member that has caught up with a serving leader, so a rolling restart can stop the next node.
 /// </summary>
 internal sealed class ReadinessCheck(
     LocalNode self, Replica node, NodeStatus status, LeaderRoute route, IClusterLog raft)
@@ -21,7 +21,8 @@ internal sealed class ReadinessCheck(
         { CannotAuthenticate: true } => "this node cannot read any API token",
         { OldClusterMember: { } name } => $"this node was restored, but {name} is still running in another cluster",
         _ when node.IsLeading => WhyBehind(raft.AppliedIndex),
-        _ when route.Look() is { Leader: { IsReachable: true, Report: { } report } } => WhyNotFollowing(report),
+        _ when route.ServingLeader is not null
+            && route.Look() is { Leader: { IsReachable: true, Report: { } report } } => WhyNotFollowing(report),
         _ => route.NoLeader().Message,
     };
 

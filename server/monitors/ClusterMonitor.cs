@@ -20,12 +20,13 @@ internal sealed partial class ClusterMonitor(
     private readonly AlertChecks _checks = new(status.Alerts, loggers.CreateLogger<AlertChecks>());
     private readonly ClockMonitor _clocks = new(node, status, peers);
     private readonly FeatureLevelMonitor _levels = new(node, peers, memberChanges);
-    private readonly RedundancyMonitor _redundancy = new(node, status.Alerts, peers);
     private readonly CancellationTokenSource _stopping = new();
     private PeriodicTask? _loop;
     private Task _cut = Task.CompletedTask;
     private long _ledAt = node.Time.GetTimestamp();
     private bool _isReady;
+
+    public required RedundancyMonitor Redundancy { get; init; }
 
     public void Start()
     {
@@ -54,7 +55,7 @@ internal sealed partial class ClusterMonitor(
         _checks.Run("clocks", _clocks.Look);
         _checks.Run("leader", LookForLeader);
         _checks.Run("members", LookAtMembers);
-        _checks.Run("redundancy", _redundancy.Check);
+        _checks.Run("redundancy", Redundancy.Check);
         _checks.EndRound();
         status.Alerts.InternalErrors.ResolveIfQuiet();
 
@@ -101,7 +102,7 @@ internal sealed partial class ClusterMonitor(
 
     private void LookForLeader()
     {
-        if (route.Leader is not null || status.IsOutside)
+        if (route.ServingLeader is not null || status.IsOutside)
         {
             _ledAt = node.Time.GetTimestamp();
         }

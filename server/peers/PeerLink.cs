@@ -1,4 +1,5 @@
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Sched.Leader;
 using Sched.Raft;
@@ -10,6 +11,9 @@ namespace Sched.Server.Peers;
 /// <summary>The connection to another member, and its last report.</summary>
 internal sealed class PeerLink : IDisposable
 {
+    /// <summary>The request header with the sender's cluster ID. It is absent if the sender has none yet.</summary>
+    public const string ClusterIdHeader = "sched-cluster-id";
+
     private static readonly TimeSpan ReachableTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time;
@@ -19,11 +23,13 @@ internal sealed class PeerLink : IDisposable
     private long _lastSeenAt;
 
     /// <param name="invoker">The connection to use; null to open a new one.</param>
-    public PeerLink(MemberAddress member, TimeProvider time, PeerTls? tls, CallInvoker? invoker)
+    /// <param name="clusterId">Returns this node's cluster ID; null if it has none yet.</param>
+    public PeerLink(MemberAddress member, TimeProvider time, PeerTls? tls, CallInvoker? invoker, Func<Guid?> clusterId)
     {
         (Member, _time, Clock) = (member, time, new MemberClock(time));
         _channel = invoker is null ? PeerChannel.Open(member.Peer, tls, member.Name) : null;
-        Invoker = invoker ?? _channel!.CreateCallInvoker();
+        Invoker = invoker ?? _channel!.Intercept(headers =>
+            clusterId() is { } id ? [.. headers, new Metadata.Entry(ClusterIdHeader, id.ToString())] : headers);
     }
 
     public MemberAddress Member { get; }

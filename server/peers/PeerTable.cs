@@ -29,7 +29,7 @@ internal sealed class PeerTable : IDisposable
         NodeSettings settings, TimeProvider time, PeerTls? tls, Func<MemberAddress, CallInvoker>? connect = null)
     {
         (_settings, _waiting) = (settings, new WaitingNodes(time));
-        _connect = member => new PeerLink(member, time, tls, connect?.Invoke(member));
+        _connect = member => new PeerLink(member, time, tls, connect?.Invoke(member), () => ClusterId());
         Update(settings.Members);
     }
 
@@ -54,6 +54,9 @@ internal sealed class PeerTable : IDisposable
     /// The last report that a member of a cluster sent while this node had no member list; null if there was none.
     /// </summary>
     public NodeReport? LastCaller { get; set; }
+
+    /// <summary>The last node of another cluster that took this node for a member; null if there was none.</summary>
+    public MemberAddress? ForeignCaller { get; set; }
 
     /// <summary>The nodes that are waiting to become members.</summary>
     public IEnumerable<WaitingNodes.Entry> Waiting =>
@@ -170,14 +173,15 @@ internal sealed class PeerTable : IDisposable
             return $"Node '{report.Name}' belongs to cluster '{report.Cluster}', not to '{_settings.Cluster}'.";
         }
 
-        if (report.ClusterId.Length > 0 && ClusterId() is { } own && report.ClusterId != own.ToString())
-        {
-            return $"Node '{report.Name}' belongs to cluster {report.ClusterId}, and '{_settings.Name}' to {own}: one "
-                + "of their data directories is left over from another cluster.";
-        }
-
-        return null;
+        return IsOtherCluster(report.ClusterId)
+            ? $"Node '{report.Name}' belongs to cluster {report.ClusterId}, and '{_settings.Name}' to {ClusterId()}: "
+                + "one of their data directories is left over from another cluster."
+            : null;
     }
+
+    /// <summary>True if both this node and the holder of the ID belong to a cluster, and not to the same.</summary>
+    public bool IsOtherCluster(string clusterId) =>
+        clusterId.Length > 0 && ClusterId() is { } own && clusterId != own.ToString();
 
     public void Dispose()
     {

@@ -76,6 +76,11 @@ internal static class ApiErrors
             ("retry_after_ms", RetryAfterMs), ("unreachable", names));
     }
 
+    public static ApiError WaitsForOldCluster(string name, string old) => new(
+        StatusCode.Unavailable, ErrorReason.NoLeader,
+        $"The restored node '{name}' does not start while '{old}' runs in another cluster, because jobs would run in "
+        + "both. Stop all old nodes and empty their directories.");
+
     public static ApiError Outside(string name) => new(
         StatusCode.Unavailable, ErrorReason.NoLeader,
         $"Node '{name}' does not belong to a cluster. Use another node, or add this one: schedctl cluster add.");
@@ -305,6 +310,12 @@ internal static class ApiErrors
         StatusCode.FailedPrecondition, ErrorReason.InvalidState,
         "This backup was opened with --dev for inspection, so no jobs run here. To restore it, run: "
         + "schedd restore FILE --data-dir DIR.");
+
+    public static ApiError OldClusterRunning(string member, string address) => new(
+        StatusCode.FailedPrecondition, ErrorReason.InvalidState,
+        $"The cluster cannot resume while '{member}' at {address} runs in another cluster, because jobs would run in "
+        + "both. Stop all old nodes and empty their directories.",
+        ("member", member));
 
     public static ApiError ClusterPaused() => new(
         StatusCode.Unavailable, ErrorReason.ClusterPaused,

@@ -39,6 +39,9 @@ internal static class BackupFile
                     engine.ContinueAs(directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, isOpen);
                     tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
                 }));
+
+            // A backup that is opened for inspection runs no jobs, so it may run beside its cluster.
+            directory.RecordOldMembers(isOpen ? [] : ClusterSeeder.MembersOf(backup.Head.Manifest.Span));
             directory.Restored(directory.ClusterId!.Value);
         }
         catch

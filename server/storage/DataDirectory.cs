@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using Sched.Platform;
+using Sched.Raft;
 using Sched.Server.Settings;
 using Sched.Store.Disk;
 using Sched.Wire.Format;
@@ -41,6 +42,9 @@ internal sealed class DataDirectory : IDisposable
 
         /// <inheritdoc cref="DataDirectory.HasFoundCluster"/>
         public bool HasFoundCluster { get; init; }
+
+        /// <summary>See <see cref="DataDirectory.OldMembers"/>. Each has the form of the member setting.</summary>
+        public string[] OldMembers { get; init; } = [];
     }
 
     private DataDirectory(string path, FirstStartMarker firstStartMarker, FileStream taken)
@@ -69,6 +73,17 @@ internal sealed class DataDirectory : IDisposable
     /// another, even while that cluster is unreachable.
     /// </summary>
     public bool HasFoundCluster => _firstStartMarker.HasFoundCluster;
+
+    /// <summary>
+    /// The members of the cluster from which this node's cluster was restored or forced. Empty once the cluster has its
+    /// redundancy back.
+    /// </summary>
+    public IReadOnlyList<MemberAddress> OldMembers =>
+    [
+        .. Volatile.Read(ref _firstStartMarker).OldMembers
+            .Select(static text => MemberAddress.TryParse(text, out var member) ? member : null)
+            .OfType<MemberAddress>(),
+    ];
 
     /// <summary>True if a node has joined or formed a cluster in this directory. The node may be running.</summary>
     public static bool HasCluster(string path) =>
@@ -171,6 +186,12 @@ internal sealed class DataDirectory : IDisposable
     /// <summary>Records why this directory must never be opened again.</summary>
     public void Retire(string why, bool isRemoved = false) =>
         Change(_firstStartMarker with { Retired = why, IsRemoved = isRemoved });
+
+    /// <summary>Sets <see cref="OldMembers"/>.</summary>
+    public void RecordOldMembers(IEnumerable<ClusterMember> members) => Change(_firstStartMarker with
+    {
+        OldMembers = [.. members.Select(static member => $"{member.Name}={member.Raft}:{member.Peer.Port}")],
+    });
 
     /// <summary>Sets <see cref="HasFoundCluster"/>.</summary>
     public void RecordFoundCluster() => Change(_firstStartMarker with { HasFoundCluster = true });

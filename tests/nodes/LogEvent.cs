@@ -24,6 +24,7 @@ internal sealed record LogEvent(string Category, int Id)
     public static readonly LogEvent TransferringLeadership = new("Sched.Server.Membership.LeadershipTransfer", 1);
     public static readonly LogEvent PeerReached = new("Sched.Server.Monitors.PeerExchange", 1);
     public static readonly LogEvent RejectedByPeer = new("Sched.Server.Monitors.PeerExchange", 4);
+    public static readonly LogEvent StalledLeaderSteppedDown = new("Sched.Server.Monitors.StalledLeaderMonitor", 1);
 
     public static readonly LogEvent AlertRaised = new("Sched.Server.Health.NodeAlerts", 1);
     public static readonly LogEvent AlertResolved = new("Sched.Server.Health.NodeAlerts", 2);

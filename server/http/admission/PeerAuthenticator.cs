@@ -12,7 +12,8 @@ namespace Sched.Server.Http;
 
 /// <summary>
 /// Admits only members to the peer listener, and other holders of a trusted certificate only to the RPCs that joining
-/// needs. Nodes present the same certificates as on the Raft port.
+/// needs. Nodes present the same certificates as on the Raft port. Requests from another cluster are rejected whatever
+/// their certificate, because a restored cluster has the secret, the CA and the node names of its predecessor.
 /// </summary>
 internal sealed class PeerAuthenticator
 {
@@ -36,7 +37,12 @@ internal sealed class PeerAuthenticator
     // The RPCs that change this node's membership.
     private static readonly string[] OfLeaders = [Service + "Admit", Service + "NotifyRemoved"];
 
+    // The RPCs with which nodes find out whether they are in the same cluster. They compare the cluster IDs themselves.
+    private static readonly string[] ForOtherClusters =
+        [.. ForRemoved, Service + "Announce", Service + "Exchange", Service + "Admit"];
+
     private readonly LocalNode _self;
+    private readonly PeerTable _peers;
     private readonly IClusterLog _raft;
     private readonly PeerAccess _access;
 
@@ -45,7 +51,7 @@ internal sealed class PeerAuthenticator
 
     public PeerAuthenticator(LocalNode self, PeerTable peers, IClusterLog raft)
     {
-        (_self, _raft, _access) = (self, raft, new PeerAccess(self, peers, raft));
+        (_self, _peers, _raft, _access) = (self, peers, raft, new PeerAccess(self, peers, raft));
         peers.Changed += AbortRemoved;
     }
 
@@ -84,8 +90,20 @@ internal sealed class PeerAuthenticator
     /// <summary>Checks each request, because a connection can outlive a membership or a key.</summary>
     public Task CheckAsync(HttpContext context, RequestDelegate next)
     {
-        if (RequestClass.Of(context).Listener != ListenerKind.Peer
-            || context.Features.GetRequiredFeature<PeerConnectionTag>().Certificate is not { } certificate)
+        if (RequestClass.Of(context).Listener != ListenerKind.Peer)
+        {
+            return next(context);
+        }
+
+        var clusterId = context.Request.Headers[PeerLink.ClusterIdHeader].ToString();
+        if (_peers.IsOtherCluster(clusterId) && !ForOtherClusters.Contains(context.Request.Path.Value))
+        {
+            GrpcErrors.Write(context, new RpcException(new Status(
+                StatusCode.PermissionDenied, $"Node '{_self.Settings.Name}' belongs to another cluster.")));
+            return Task.CompletedTask;
+        }
+
+        if (context.Features.GetRequiredFeature<PeerConnectionTag>().Certificate is not { } certificate)
         {
             return next(context);
         }

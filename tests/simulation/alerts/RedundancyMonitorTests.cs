@@ -28,7 +28,7 @@ public sealed class RedundancyMonitorTests
         using var leader = new FaultFreeLeader();
         var (_, status, node, peers) = AlertingCluster.NewNode(
             leader, new MemoryStore(), [.. Enumerable.Range(1, configured).Select(static i => $"n{i}")]);
-        var monitor = new RedundancyMonitor(node, status.Alerts, peers);
+        var monitor = new RedundancyMonitor(node, status.Alerts, peers, directory: null);
         Assert.Equal(raised, string.Concat(members.Select(count =>
         {
             leader.Rest(TimeSpan.FromSeconds(seconds));

@@ -6,14 +6,14 @@ namespace Sched.Tests.Simulation.Fakes;
 internal sealed class MemberLog : IClusterLog
 {
     public IReadOnlyList<ClusterMember> Members { get; set; } = [];
-    public long Term => 1;
-    public string? Leader => "n1";
-    public long LeaderTerm => 1;
+    public long Term { get; set; } = 1;
+    public string? Leader { get; set; } = "n1";
+    public long LeaderTerm { get; set; } = 1;
     public FailedEntry? FailedEntry => null;
     public (long Bytes, long TotalBytes) FetchProgress => default;
     public long LastIndex => 0;
     public long CommitIndex => 0;
-    public long AppliedIndex => 0;
+    public long AppliedIndex { get; set; }
     public long MembersVersion => 0;
     public ReadOnlyMemory<byte> MemberList => default;
     public long RetainedEntries => 0;
@@ -31,11 +31,21 @@ internal sealed class MemberLog : IClusterLog
         return Task.FromResult(true);
     }
 
+    public Task SuspendCandidacyAsync(CancellationToken token)
+    {
+        LeaderTerm = -1;
+        return Task.CompletedTask;
+    }
+
+    public Task StandAgainAsync(CancellationToken token)
+    {
+        LeaderTerm = LeaderTerm < 0 ? ++Term : LeaderTerm;
+        return Task.CompletedTask;
+    }
+
     public Task<long> CheckpointAsync(CancellationToken token) => throw new NotSupportedException();
     public Task TakeMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
     public Task MoveMemberAsync(ClusterMember member) => throw new NotSupportedException();
-    public Task SuspendCandidacyAsync(CancellationToken token) => throw new NotSupportedException();
-    public Task StandAgainAsync(CancellationToken token) => throw new NotSupportedException();
     public IDisposable PauseProposals() => throw new NotSupportedException();
     public bool IsDismissed(string nodeId) => false;
 

@@ -1,0 +1,57 @@
+using Sched.Raft;
+using Sched.Server.Membership;
+using Sched.Server.Peers;
+using Sched.Server.Platform;
+
+namespace Sched.Server.Monitors;
+
+/// <summary>
+/// Makes an elected leader step down if it does not serve. Its heartbeats would otherwise prevent every election, and
+/// the cluster would be unavailable until the node is restarted.
+/// </summary>
+internal sealed partial class StalledLeaderMonitor(
+    Replica node, PeerTable peers, IClusterLog raft, LeadershipTransfer leadershipTransfer, ILoggerFactory loggers)
+{
+    // Counts checks instead of time, so that a process that was suspended does not step down when it wakes.
+    private const int StalledChecksMax = 5;
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    private readonly ILogger _logger = loggers.CreateLogger<StalledLeaderMonitor>();
+    private (long Term, long AppliedIndex) _position;
+    private int _stalledChecks;
+
+    // A hung disk and an entry that cannot be applied have their own monitors, which may need this node as leader.
+    private bool ShouldServe => raft is { LeaderTerm: >= 0, FailedEntry: null }
+        && node.Status is { IsStopping: false, Disk: { IsHung: false, IsOutOfSpace: false } };
+
+    public PeriodicTask NewLoop() => new(Interval, CheckAsync, _logger);
+
+    /// <summary>Steps down after five checks in which this leader has neither served nor applied an entry.</summary>
+    public async Task CheckAsync(CancellationToken token)
+    {
+        var position = (raft.LeaderTerm, raft.AppliedIndex);
+        _stalledChecks = ShouldServe && !node.IsLeading && position == _position ? _stalledChecks + 1 : 0;
+        _position = position;
+        if (_stalledChecks < StalledChecksMax)
+        {
+            return;
+        }
+
+        _stalledChecks = 0;
+        Log.SteppingDown(_logger, position.LeaderTerm, StalledChecksMax * Interval.TotalSeconds);
+        if (peers.Others.Count == 0 || await leadershipTransfer.RunAsync(null, token) is null)
+        {
+            // Even if this node wins the next election too, it begins again in a new term.
+            await raft.SuspendCandidacyAsync(token);
+            await raft.StandAgainAsync(token);
+        }
+    }
+
+    private static partial class Log
+    {
+        [LoggerMessage(1, LogLevel.Error,
+            "This node was elected in term {Term}, but has not served for {Seconds} s, so it steps down. Check that "
+            + "it can reach the peer ports of the other members.")]
+        public static partial void SteppingDown(ILogger logger, long term, double seconds);
+    }
+}

@@ -1,0 +1,249 @@
+using Grpc.Core;
+using Sched.Tests.Integration.Metrics;
+using Sched.Tests.Integration.Raft;
+using Sched.Tests.Integration.Server;
+using Sched.Tests.Nodes;
+using Sched.V1;
+using Xunit;
+
+namespace Sched.Tests.Integration.Programs;
+
+/// <summary>A restored cluster beside its old nodes, and during its pause.</summary>
+public sealed class RestoreTests : IDisposable
+{
+    private const string Session = "{'session':'00000000-0000-4000-8000-000000000001','wait':'20s'}";
+
+    private readonly ScheddCluster _cluster = new(3);
+
+    private string Backup => _cluster.PathOf("backup");
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_restored_node_waits_for_old_members_that_its_settings_do_not_list(bool isMoved)
+    {
+        var (first, second) = (await StartFirstAsync(), await JoinAsync(1));
+        await MustRunAsync(first, "backup", Backup);
+
+        // At a new address, the only old node left is the one with the restored node's own name.
+        var old = isMoved ? first : second;
+        (isMoved ? second : first).Process.Kill();
+        using var moved = new ScheddNode(first.Name, _cluster.PathOf("moved"));
+        var restored = isMoved ? moved : first;
+        await RestoreAsync(restored);
+
+        await restored.Process.LogsAsync(LogEvent.OldClusterRunning);
+        Assert.Equal("NO_LEADER", (await restored.SubmitAsync("early"))?.Reason);
+        Assert.Equal(0, (await Scrape.OfAsync(restored.Address)).Value("sched_has_leader"));
+        old.Process.Kill();
+        await ServesAsync(restored);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_restored_cluster_does_not_resume_while_an_old_node_is_back(bool isInBackup)
+    {
+        var first = await StartFirstAsync();
+        await MustRunAsync(first, "backup", Backup);
+        var old = await JoinAsync(1);
+        if (isInBackup)
+        {
+            await MustRunAsync(first, "backup", Backup);
+        }
+
+        Array.ForEach([first, old], static node => node.Process.Kill());
+        await RestoreAsync(first);
+        await ServesAsync(first);
+        old.Start(SettingsOf(old));
+        await old.Process.LogsAsync(LogEvent.NodeStarted);
+
+        MessageAssert.Has((await RunAsync(first, "cluster", "resume", "--yes")).Error, "INVALID_STATE", old.Name);
+        old.Process.Kill();
+        await MustRunAsync(first, "cluster", "resume", "--yes");
+    }
+
+    [Fact]
+    public async Task A_node_obeys_no_request_of_another_cluster()
+    {
+        var node = await StartFirstAsync();
+        using var channel = ScheddNode.Open($"http://{node.Peer}", new SocketsHttpHandler());
+        var peer = new PeerService.PeerServiceClient(channel);
+        var foreign = new CallOptions(new Metadata { { "sched-cluster-id", $"{Guid.NewGuid()}" } });
+
+        var error = await Assert.ThrowsAsync<RpcException>(
+            () => peer.SuspendCandidacyAsync(new SuspendCandidacyRequest { ForMs = 40_000 }, foreign).ResponseAsync);
+
+        Assert.Equal(StatusCode.PermissionDenied, error.StatusCode);
+        Assert.Null(await node.SubmitAsync("job"));
+    }
+
+    [Fact]
+    [Trait("Category", "Scheduled")]
+    public async Task A_single_node_serves_after_each_of_200_elections()
+    {
+        var node = _cluster[0];
+        node.Start("--member", node.Membership, "--bootstrap", "--election-timeout-ms", "50-100");
+        await ServesAsync(node);
+        using var channel = ScheddNode.Open($"http://{node.Peer}", new SocketsHttpHandler());
+        var peer = new PeerService.PeerServiceClient(channel);
+        for (var round = 1; round <= 200; round++)
+        {
+            var term = (await node.Api.GetClusterAsync()).Term;
+            await peer.SuspendCandidacyAsync(new SuspendCandidacyRequest(), cancellationToken: Cancellation);
+
+            await Eventually.HoldsAsync(
+                async () => await node.Api.GetClusterAsync() is { Leader: "n1" } now && now.Term > term, "it leads");
+            Assert.Null(await node.SubmitAsync($"job-{round}"));
+        }
+
+        Assert.False(node.Process.HasLogged(LogEvent.StalledLeaderSteppedDown), node.Process.Text);
+    }
+
+    [Fact]
+    [Trait("Category", "Scheduled")]
+    public async Task A_restore_to_fewer_nodes_raises_an_alert_until_an_operator_clears_it()
+    {
+        ScheddNode[] nodes = [await StartFirstAsync(), await JoinAsync(1), await JoinAsync(2)];
+        var first = nodes[0];
+        await MustRunAsync(first, "backup", Backup);
+        Array.ForEach(nodes, static node => node.Process.Kill());
+        await RestoreAsync(first);
+        await ServesAsync(first);
+        await MustRunAsync(first, "cluster", "resume", "--yes");
+
+        first.Start(SettingsOf(first));
+        await Eventually.Holds(() => Count(LogEvent.AlertRaised) == 1, "the alert fires, even after a restart");
+        await MustRunAsync(first, "alert", "clear", first.Name, "REDUNDANCY_LOW");
+
+        await Eventually.NeverHolds(() => Count(LogEvent.AlertRaised) > 1, TimeSpan.FromSeconds(5));
+
+        int Count(LogEvent logged) => logged.MessagesIn(first.Process.Text)
+            .Count(static message => message.Contains("REDUNDANCY_LOW", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_first_node_is_replaced_at_a_new_address_with_the_command_that_it_logs()
+    {
+        ScheddNode[] nodes = [await StartFirstAsync(), await JoinAsync(1), await JoinAsync(2)];
+        var first = nodes[0];
+        first.Process.Kill();
+        Directory.Delete(first.Directory, recursive: true);
+        first.Move();
+        first.Start(SettingsOf(first));
+        await first.Process.LogsAsync(LogEvent.WaitingToBeAdded);
+        await ServesAsync(nodes[1]);
+
+        MessageAssert.Has(first.Process.Text, $"schedctl cluster replace n1 {first.Membership}");
+        await MustRunAsync(nodes[1], "cluster", "replace", "n1", first.Membership);
+
+        await ServesAsync(first);
+    }
+
+    [Fact]
+    public async Task Work_of_the_pause_counts_from_the_real_time()
+    {
+        const string Aged = "'retry':{'max_age':'1h','delays':['30m']}";
+        var node = await StartFirstAsync();
+        using var http = JsonApi.Connect(node);
+        var api = new JsonApi(http, secret: null);
+        await api.MustAsync("POST /v1/jobs", $"{{'id':'requeued','type':'t','queue':'requeued',{Aged}}}");
+        await AckAsync(api, "requeued", "{'fail':'no'}");
+        await MustRunAsync(node, "schedule", "put", "s", "--cron", "@yearly", "--type", "t", "--start-deadline", "1h");
+        await MustRunAsync(node, "backup", Backup);
+        node.Process.Kill();
+        await File.WriteAllTextAsync(_cluster.PathOf("clock"), "7200", Cancellation);
+        node.Environment["DOTNET_STARTUP_HOOKS"] = Checkout.Hooks;
+        node.Environment["SCHED_TEST_CLOCK"] = _cluster.PathOf("clock");
+        var realTime = TimeProvider.System.GetUtcNow().AddHours(2);
+        await RestoreAsync(node);
+        await ServesAsync(node);
+
+        await api.MustAsync("POST /v1/jobs", "{'id':'urgent','type':'t','start_deadline':'1h'}");
+        await api.MustAsync("POST /v1/jobs", $"{{'id':'aged','type':'t','queue':'aged',{Aged}}}");
+        await MustRunAsync(node, "job", "requeue", "requeued");
+        await MustRunAsync(node, "schedule", "put", "new", "--cron", "* * * * *", "--type", "t", "--queue", "new");
+        var triggered = (await node.Api.TriggerAsync("s", "once")).Id;
+        await MustRunAsync(node, "cluster", "resume", "--yes");
+        await AckAsync(api, "aged", "{'retry':'later'}");
+        await AckAsync(api, "requeued", "{'retry':'later'}");
+
+        var jobs = await Task.WhenAll(((string[])["urgent", triggered, "aged", "requeued"]).Select(node.Api.GetAsync));
+        Assert.Equal(
+            [JobState.Ready, JobState.Ready, JobState.Scheduled, JobState.Scheduled],
+            jobs.Select(static job => job.State));
+        Assert.All(jobs[..3], job => Assert.True(job.SubmittedAt.ToDateTimeOffset() >= realTime, $"{job}"));
+        Assert.All(
+            (await node.Api.GetScheduleAsync("new")).RecentRuns,
+            run => Assert.True(run.First.ToDateTimeOffset() >= realTime, $"{run}"));
+    }
+
+    private static async Task AckAsync(JsonApi api, string queue, string ack)
+    {
+        var polled = await api.MustAsync($"POST /v1/queues/{queue}:poll", Session);
+        await api.MustAsync($"POST /v1/leases/{polled["jobs"]![0]!["lease"]}", ack);
+    }
+
+    // As with 'schedd setup', each node's settings list only that node.
+    private static string[] SettingsOf(ScheddNode node) =>
+        ["--member", node.Membership, "--election-timeout-ms", "600-1200"];
+
+    private static Task ServesAsync(ScheddNode node) => Eventually.HoldsAsync(
+        async () =>
+        {
+            try
+            {
+                await node.Api.ListQueuesAsync();
+                return true;
+            }
+            catch (RpcException)
+            {
+                return false;
+            }
+        },
+        $"{node.Name} serves");
+
+    private static async Task<ProcessResult> RunAsync(ScheddNode node, params string[] words)
+    {
+        using var program = new RunningProgram(Checkout.Schedctl, words, $"http://{node.Address}");
+        return await program.EndAsync();
+    }
+
+    private static async Task MustRunAsync(ScheddNode node, params string[] words)
+    {
+        var result = await RunAsync(node, words);
+        Assert.True(result.ExitCode == 0, result.Text);
+    }
+
+    private async Task<ScheddNode> StartFirstAsync()
+    {
+        _cluster[0].Start([.. SettingsOf(_cluster[0]), "--bootstrap"]);
+        await ServesAsync(_cluster[0]);
+        return _cluster[0];
+    }
+
+    private async Task<ScheddNode> JoinAsync(int number)
+    {
+        var node = _cluster[number];
+        node.Start(SettingsOf(node));
+        await MustRunAsync(_cluster[0], "cluster", "add", node.Membership);
+        await ServesAsync(node);
+        return node;
+    }
+
+    private async Task RestoreAsync(ScheddNode node)
+    {
+        if (Directory.Exists(node.Directory))
+        {
+            Directory.Delete(node.Directory, recursive: true);
+        }
+
+        var (code, text) = await ScheddProcess.RunAsync("restore", Backup, "--data-dir", node.Directory);
+        Assert.True(code == 0, text);
+        node.Start(SettingsOf(node));
+    }
+}
