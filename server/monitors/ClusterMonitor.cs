@@ -23,13 +23,14 @@ internal sealed partial class ClusterMonitor(
     private readonly CancellationTokenSource _stopping = new();
     private PeriodicTask? _loop;
     private Task _cut = Task.CompletedTask;
-    private long _ledAt = node.Time.GetTimestamp();
+    private long _ledAt;
     private bool _isReady;
 
     public required RedundancyMonitor Redundancy { get; init; }
 
     public void Start()
     {
+        _ledAt = node.Time.GetTimestamp();
         _loop = new PeriodicTask(
             Interval,
             _ =>
