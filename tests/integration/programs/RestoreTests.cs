@@ -71,10 +71,10 @@ public sealed class RestoreTests : IDisposable
         var node = await StartFirstAsync();
         using var channel = ScheddNode.Open($"http://{node.Peer}", new SocketsHttpHandler());
         var peer = new PeerService.PeerServiceClient(channel);
-        var foreign = new CallOptions(new Metadata { { "sched-cluster-id", $"{Guid.NewGuid()}" } });
+        var foreign = new Metadata { { "sched-cluster-id", $"{Guid.NewGuid()}" } };
 
-        var error = await Assert.ThrowsAsync<RpcException>(
-            () => peer.SuspendCandidacyAsync(new SuspendCandidacyRequest { ForMs = 40_000 }, foreign).ResponseAsync);
+        var error = await Assert.ThrowsAsync<RpcException>(() => peer.SuspendCandidacyAsync(
+            new SuspendCandidacyRequest { ForMs = 40_000 }, foreign, cancellationToken: Cancellation).ResponseAsync);
 
         Assert.Equal(StatusCode.PermissionDenied, error.StatusCode);
         Assert.Null(await node.SubmitAsync("job"));
