@@ -42,6 +42,9 @@ internal static class BackupFile
                     tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
                     inspect(engine);
                 }));
+
+            // A backup that is opened for inspection runs no jobs, so it may run beside its cluster.
+            directory.RecordOldMembers(isOpen ? [] : ClusterSeeder.MembersOf(backup.Head.Manifest.Span));
             directory.Restored(directory.ClusterId!.Value);
         }
         catch
