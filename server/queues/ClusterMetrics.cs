@@ -10,7 +10,9 @@ namespace Sched.Server.Queues;
 /// <remarks>
 /// Only the leader reports cluster, queue and schedule metrics, so a sum over all nodes counts each job once. Every
 /// node reports its own alerts in <c>sched_alerts</c>, with the label <c>kind</c>. The leader adds the namespace alerts
-/// that are not silenced, with the label <c>sched_namespace</c>.
+/// that are not silenced, with the label <c>sched_namespace</c>, and with <c>queue</c>, <c>schedule</c>,
+/// <c>job_type</c> or <c>calendar</c> if the alert is about one. These are at most 1,000 series. Alerts about batches,
+/// jobs and workers, whose names rarely recur, and those beyond 100 of a kind are only counted.
 /// </remarks>
 internal sealed class ClusterMetrics(Replica node, NodeAlerts alerts)
 {
@@ -31,7 +33,7 @@ internal sealed class ClusterMetrics(Replica node, NodeAlerts alerts)
     public async Task WriteAsync(IMetricWriter writer, Principal principal, CancellationToken token)
     {
         var state = node.IsLeading ? await node.Scheduler.RunAsync(() => ReadAsync(principal, token)) : null;
-        writer.Begin("sched_alerts", "gauge", "Firing node and namespace alerts, by kind.");
+        writer.Begin("sched_alerts", "gauge", "Firing node and namespace alerts.");
         foreach (var alert in alerts.All)
         {
             writer.Add([new("kind", alert.Kind)], 1);
@@ -43,9 +45,9 @@ internal sealed class ClusterMetrics(Replica node, NodeAlerts alerts)
             return;
         }
 
-        foreach (var ((space, kind), count) in state.Alerts)
+        foreach (var series in state.Alerts)
         {
-            writer.Add([new("kind", kind), new(NamespaceLabel, space)], count);
+            writer.Add(series.Labels, series.Count);
         }
 
         writer.Add("sched_unfinished_jobs", "gauge", "Unfinished jobs in all queues.", state.UnfinishedJobs);
@@ -66,7 +68,8 @@ internal sealed class ClusterMetrics(Replica node, NodeAlerts alerts)
                 .ToDictionary(name => engine.Namespaces.TryGet(name, out var number) ? number : 0));
             var state = new State(
                 node.Host.Read(static engine => engine.Runs.LiveCount),
-                CountAlerts(principal),
+                AlertSeries.Of(node.Host.Read(static engine => engine.Cluster.Alerts)
+                    .Where(alert => principal.May(Role.Read, alert.Key.Namespace))),
                 await QueueMetrics.ReadAsync(node, spaces),
                 await ScheduleMetrics.ReadAsync(node, spaces, _names, epochUnixMs));
 
@@ -79,25 +82,6 @@ internal sealed class ClusterMetrics(Replica node, NodeAlerts alerts)
         }
     }
 
-    // Counts the firing alerts that the caller may see, by namespace and kind. Silenced alerts are excluded.
-    private Dictionary<(string Namespace, string Kind), long> CountAlerts(Principal principal)
-    {
-        var counts = new Dictionary<(string, string), long>();
-        foreach (var alert in node.Host.Read(static engine => engine.Cluster.Alerts))
-        {
-            var (key, isListed) = (alert.Key, alert.Key.Object.Length > 0);
-            if (!alert.IsSilenced && key.Namespace.Length > 0 && principal.May(Role.Read, key.Namespace))
-            {
-                // An alert with no object may be an "N more alerts" summary, which counts as N alerts.
-                counts[(key.Namespace, key.Name)] = counts.GetValueOrDefault((key.Namespace, key.Name))
-                    + (isListed ? 1 : Math.Max(1, alert.Count));
-            }
-        }
-
-        return counts;
-    }
-
     private sealed record State(
-        long UnfinishedJobs, Dictionary<(string Namespace, string Kind), long> Alerts, QueueMetrics Queues,
-        ScheduleMetrics Schedules);
+        long UnfinishedJobs, AlertSeries[] Alerts, QueueMetrics Queues, ScheduleMetrics Schedules);
 }
