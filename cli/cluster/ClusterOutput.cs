@@ -117,7 +117,9 @@ internal static class ClusterOutput
     private static string LevelOf(V1.Cluster cluster, DateTimeOffset now)
     {
         var at = cluster.NextFeatureLevelAt?.ToDateTimeOffset();
-        var when = at > now ? TimeText.Relative(at, now) : "as soon as all nodes are reachable";
+        var when = at is null ? "after 'schedctl cluster finalize'"
+            : at > now ? TimeText.Relative(at, now)
+            : "as soon as all nodes are reachable";
         return cluster.NextFeatureLevel == 0
             ? Number(cluster.FeatureLevel)
             : $"{cluster.FeatureLevel}; level {cluster.NextFeatureLevel} {when}";

@@ -57,7 +57,7 @@ internal sealed partial class ClusterEndpoint(
             DashboardUrl = _page.Address,
             FeatureLevel = level,
             NextFeatureLevel = next?.Level ?? 0,
-            NextFeatureLevelAt = next is { } rise ? Times.ToTimestamp(epoch, rise.AtMs) : null,
+            NextFeatureLevelAt = next?.AtMs is { } atMs ? Times.ToTimestamp(epoch, atMs) : null,
         };
         cluster.WaitingNodes.Add(
             memberChanges.Waiting.Select(static waiting => waiting.Address.Name).Order(StringComparer.Ordinal));

@@ -2,6 +2,7 @@ using System.Collections;
 using System.CommandLine;
 using Sched.Server.Platform;
 using Sched.Server.Settings;
+using Sched.Server.Storage;
 
 namespace Sched.Server.Commands;
 
@@ -34,6 +35,8 @@ internal static class NodeCommand
                 + "127.0.0.1:PORT sets its port, and --data-dir DIR keeps its data."),
             Arguments.NewSwitch(SettingKeys.ExitOnStdinClose, "Stops the node when standard input closes."),
             Arguments.NewOption(SettingKeys.Config, "FILE", "A JSON file with settings, named like these options."),
+            Arguments.NewSwitch(SettingKeys.CheckConfig, "Checks the settings and the files that they name, and exits "
+                + "with 0 or 2. It changes nothing, so the node may be running."),
         };
         foreach (var key in SettingKeys.All)
         {
@@ -71,6 +74,12 @@ internal static class NodeCommand
             return ExitCode.Usage;
         }
 
+        if (raw.IsOn(SettingKeys.CheckConfig))
+        {
+            await terminal.Output.WriteLineAsync($"The settings of node '{settings.Name}' are valid.");
+            return 0;
+        }
+
         var parentEnded = raw.IsChild ? ParentProcessMonitor.Start() : CancellationToken.None;
         try
         {
@@ -91,10 +100,28 @@ internal static class NodeCommand
     {
         if (!raw.IsDev)
         {
-            return new SettingsValidator(raw).Check();
+            var settings = new SettingsValidator(raw).Check();
+            return settings is null || !raw.IsOn(SettingKeys.CheckConfig) || OwnsDirectory(settings, raw.Errors)
+                ? settings
+                : null;
         }
 
         var api = DevSettings.ReadApi(raw);
         return raw.Errors.Count == 0 ? DevSettings.Make(LogLevel.Warning, api, raw.DevData) : null;
+    }
+
+    // A node that starts checks this itself, when it opens the directory.
+    private static bool OwnsDirectory(NodeSettings settings, IList<string> errors)
+    {
+        try
+        {
+            DataDirectory.CheckOwner(settings.DataDirectory, settings.Cluster, settings.Name);
+            return true;
+        }
+        catch (Exception e) when (e is DataDirectoryException or IOException or UnauthorizedAccessException)
+        {
+            errors.Add(e.Message);
+            return false;
+        }
     }
 }

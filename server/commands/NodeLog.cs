@@ -15,13 +15,15 @@ internal sealed partial class NodeLog : IDisposable
 
     private readonly LogFormat _format;
     private readonly ILogger _logger;
+    private volatile LogLevel _level;
 
     public NodeLog(NodeSettings settings)
     {
         _format = settings.LogFormat;
+        _level = settings.LogLevel;
         Loggers = LoggerFactory.Create(logging =>
         {
-            AddFilters(logging, settings.LogLevel);
+            AddFilters(logging);
             AddConsole(logging, settings.LogFormat);
             if (OtlpSettings.IsEnabled("LOGS"))
             {
@@ -32,6 +34,9 @@ internal sealed partial class NodeLog : IDisposable
     }
 
     public ILoggerFactory Loggers { get; }
+
+    /// <summary>Changes the level of all loggers, including those that exist already.</summary>
+    public void SetLevel(LogLevel level) => _level = level;
 
     /// <summary>Flushes the log, so that it ends with the reason why the process exits.</summary>
     public void Close(string reason)
@@ -48,8 +53,11 @@ internal sealed partial class NodeLog : IDisposable
 
     public void Dispose() => Loggers.Dispose();
 
-    private static void AddFilters(ILoggingBuilder logging, LogLevel level) => logging
-        .SetMinimumLevel(level)
+    private void AddFilters(ILoggingBuilder logging) => logging
+        .AddFilter(level => level >= _level)
+
+        // A change of the level is confirmed at every level.
+        .AddFilter(typeof(ConfigFileMonitor).FullName, LogLevel.Information)
         .AddFilter("Microsoft", LogLevel.Warning)
 
         // Kestrel logs a warning and a stack trace for each client that disconnects mid-request.
@@ -65,15 +73,18 @@ internal sealed partial class NodeLog : IDisposable
         .AddFilter("Grpc", LogLevel.Critical)
 
         // The storage library logs thirty lines each time it opens a store.
-        .AddFilter(Node.StoreLibrary, level <= LogLevel.Debug ? LogLevel.Debug : LogLevel.Warning)
+        .AddFilter(Node.StoreLibrary, UnlessDebugging(LogLevel.Warning))
 
         // The Raft library logs a stack trace for each unreachable member several times a second. PeerExchange already
         // reports unreachable members.
-        .AddFilter("DotNext", level <= LogLevel.Debug ? LogLevel.Debug : LogLevel.Error)
+        .AddFilter("DotNext", UnlessDebugging(LogLevel.Error))
 
         // While a checkpoint is being downloaded, the Raft transport logs a rejected request several times a second,
         // with a stack trace.
-        .AddFilter(Node.LogTransport, level <= LogLevel.Debug ? LogLevel.Debug : LogLevel.Critical);
+        .AddFilter(Node.LogTransport, UnlessDebugging(LogLevel.Critical));
+
+    private Func<LogLevel, bool> UnlessDebugging(LogLevel minimum) =>
+        level => level >= (_level <= LogLevel.Debug ? LogLevel.Debug : minimum);
 
     private static void AddConsole(ILoggingBuilder logging, LogFormat format)
     {

@@ -24,6 +24,13 @@ internal static class NodeRunner
         ThreadPool.SetMinThreads(32, 32);
         using var log = new NodeLog(settings);
         using var traces = OtlpSettings.IsEnabled("TRACES") ? OtlpExport.StartTraces(settings) : null;
+        await using var config =
+            new ConfigFileMonitor(raw, log.SetLevel, log.Loggers.CreateLogger<ConfigFileMonitor>()).NewLoop();
+        if (raw.Get(SettingKeys.Config) is not null)
+        {
+            config.Start();
+        }
+
         int? code = null;
         for (var portTries = PortTriesMax; code is null;)
         {

@@ -85,6 +85,7 @@ internal sealed class NodeReportBuilder(
             IsMemoryFull = status.IsMemoryFull,
             FeatureLevel = level,
             NewestFeatureLevel = FeatureLevels.Newest,
+            IsFinalizeManual = node.Settings.ManualFinalize,
             IsLeader = node.IsLeading,
             Version = BuildInfo.Version,
             LostLeases = status.LostLeases,

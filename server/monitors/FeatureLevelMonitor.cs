@@ -9,22 +9,29 @@ namespace Sched.Server.Monitors;
 /// Raises the cluster's feature level once all members have supported the next level for a day. After that, no node can
 /// roll back. The deadline is stored as a cluster setting, so it survives restarts and leader changes. The level
 /// is not raised while a node is being added, because that node's version was checked only against the current level.
+/// While a member has <c>--manual-finalize</c>, there is no deadline.
 /// </summary>
 internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, MemberChanges memberChanges)
 {
     private const string Setting = "level";
     private const long TimeoutMs = 24 * 3_600_000;
+    private const long NoDeadline = long.MaxValue;
 
     /// <summary>
-    /// Returns the pending feature level and the time at which it activates automatically; null if no level change is
-    /// pending.
+    /// Returns the pending feature level and the time at which it activates automatically, if it does; null if no level
+    /// change is pending.
     /// </summary>
-    public static (int Level, long AtMs)? Next(JobEngine engine)
+    public static (int Level, long? AtMs)? Next(JobEngine engine)
     {
         var setting = engine.Cluster.FindSetting(Setting).Span;
-        return !setting.IsEmpty && BinaryPrimitives.ReadInt32LittleEndian(setting) is var next && next > engine.Level
-            ? (next, BinaryPrimitives.ReadInt64LittleEndian(setting[sizeof(int)..]))
-            : null;
+        var next = setting.IsEmpty ? 0 : BinaryPrimitives.ReadInt32LittleEndian(setting);
+        if (next <= engine.Level)
+        {
+            return null;
+        }
+
+        var atMs = BinaryPrimitives.ReadInt64LittleEndian(setting[sizeof(int)..]);
+        return (next, atMs == NoDeadline ? null : atMs);
     }
 
     /// <summary>
@@ -45,9 +52,10 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, MemberC
 
         var (level, next) = node.Host.Read(static engine => (engine.Level, Next(engine)));
         var known = KnownTo(peers);
-        if (Math.Max(known, level) != (next?.Level ?? level))
+        var isManual = node.Settings.ManualFinalize || others.Any(static link => link.Report!.IsFinalizeManual);
+        if (Math.Max(known, level) != (next?.Level ?? level) || next?.AtMs.HasValue == isManual)
         {
-            var setting = Encode(known, node.Runtime.NowMs + TimeoutMs);
+            var setting = Encode(known, isManual ? NoDeadline : node.Runtime.NowMs + TimeoutMs);
             await node.Runtime.ProposeAsync(EntryHeader.LeaderName, new PutSetting(Setting, setting));
         }
         else if (next?.AtMs <= node.Runtime.NowMs && others.All(static link => link.IsReachable)

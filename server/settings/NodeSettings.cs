@@ -54,6 +54,9 @@ internal sealed record NodeSettings
     /// <summary>Whether this node empties its data directory and waits after it is removed.</summary>
     public bool ResetWhenRemoved { get; init; }
 
+    /// <summary>Whether this node keeps the cluster from finalizing an upgrade automatically.</summary>
+    public bool ManualFinalize { get; init; }
+
     /// <summary>True for a single node that has no peer address configured.</summary>
     public bool IsSingle { get; init; }
 

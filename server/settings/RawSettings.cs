@@ -11,8 +11,11 @@ namespace Sched.Server.Settings;
 internal sealed class RawSettings
 {
     private readonly Dictionary<string, string[]> _values = new(StringComparer.Ordinal);
+    private readonly IReadOnlyDictionary<string, string[]> _flags;
+    private readonly IDictionary _environment;
 
-    private RawSettings(IList<string> errors) => Errors = errors;
+    private RawSettings(IReadOnlyDictionary<string, string[]> flags, IList<string> errors, IDictionary environment) =>
+        (_flags, Errors, _environment) = (flags, errors, environment);
 
     public IList<string> Errors { get; }
 
@@ -33,7 +36,7 @@ internal sealed class RawSettings
     public static RawSettings Read(
         IReadOnlyDictionary<string, string[]> flags, IList<string> errors, IDictionary environment)
     {
-        var raw = new RawSettings(errors);
+        var raw = new RawSettings(flags, errors, environment);
         if (flags.GetValueOrDefault(SettingKeys.Dev) is ["true"])
         {
             raw.ReadDev(flags);
@@ -52,6 +55,9 @@ internal sealed class RawSettings
 
         return raw;
     }
+
+    /// <summary>Reads the configuration file again. The same flags and environment variables override it.</summary>
+    public RawSettings Reread() => Read(_flags, [], _environment);
 
     public string? Get(string name) => _values.TryGetValue(name, out var values) ? values[^1] : null;
 

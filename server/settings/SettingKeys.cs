@@ -72,8 +72,8 @@ internal static class SettingKeys
     /// <summary>
     /// Set it on all members. The cluster forms when all are running, are empty and have the same member list. It can
     /// stay set: an empty node that finds a cluster waits until it is
-    /// <see href="docs/operate/high-availability.md">added</see>, as it does without this setting. A node that lists no
-    /// other member cannot find one, so use <c>schedctl cluster init</c> there instead.
+    /// <see href="docs/operate/high-availability.md">added</see>, as it does without this setting. But if all members
+    /// lose their disks, they form an empty cluster. To rule that out, use <c>schedctl cluster init</c> instead.
     /// </summary>
     public const string Bootstrap = "bootstrap";
 
@@ -95,6 +95,12 @@ internal static class SettingKeys
     /// automatically, so this setting cannot be combined with <c>--join</c>. A node whose state diverged still exits.
     /// </summary>
     public const string ResetWhenRemoved = "reset-when-removed";
+
+    /// <summary>
+    /// You can then <see href="docs/operate/upgrade.md">roll back</see> for as long as you like. One member with this
+    /// setting is enough. When no member has it any more, the 24 hours start.
+    /// </summary>
+    public const string ManualFinalize = "manual-finalize";
 
     public const string ClusterName = "cluster-name";
 
@@ -203,7 +209,10 @@ internal static class SettingKeys
     /// </summary>
     public const string CopyRate = "copy-rate-mb";
 
-    /// <summary>Only <c>debug</c> logs individual jobs.</summary>
+    /// <summary>
+    /// Only <c>debug</c> logs individual jobs. A change in the <c>--config</c> file takes effect within seconds,
+    /// without a restart, unless the flag or the environment variable overrides it.
+    /// </summary>
     public const string LogLevel = "log-level";
 
     /// <summary>
@@ -220,6 +229,7 @@ internal static class SettingKeys
 
     // These exist only on the command line.
     public const string Config = "config";
+    public const string CheckConfig = "check-config";
     public const string Dev = "dev";
     public const string ExitOnStdinClose = "exit-on-stdin-close";
 
@@ -239,6 +249,7 @@ internal static class SettingKeys
         new(AutoReplace, "", null, "Replaces a member that has come back with an empty data directory."),
         new(ResetWhenRemoved, "", null, "After removal from the cluster, empties the data directory and waits instead "
             + "of exiting."),
+        new(ManualFinalize, "", null, "Finalizes an upgrade only on 'schedctl cluster finalize', not after 24 hours."),
         new(ClusterName, "NAME", "sched", "The cluster's name. Nodes of other clusters are rejected."),
         new(NoTokens, "", null, "Bootstraps a cluster without authentication, for demos and tests. Loopback only."),
         new(Socket, "PATH", "DATA/admin.sock", "A Unix socket for local administrators. It needs no API token."),

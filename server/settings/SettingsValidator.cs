@@ -54,6 +54,7 @@ internal sealed class SettingsValidator(RawSettings raw)
             Join = Join(),
             AutoReplace = raw.IsOn(SettingKeys.AutoReplace),
             ResetWhenRemoved = raw.IsOn(SettingKeys.ResetWhenRemoved),
+            ManualFinalize = raw.IsOn(SettingKeys.ManualFinalize),
             ApiCertificate = makesCertificate ? CertificateFiles.SelfIssuedIn(data) : ApiCertificate(),
             MakesCertificate = makesCertificate,
             CertificateNames = access.CertificateNames(),
@@ -72,7 +73,7 @@ internal sealed class SettingsValidator(RawSettings raw)
             LogBounds = LogLimits(checkpoints),
             DiskReserveBytes = Number(SettingKeys.DiskReserve, 0, 1 << 20) << 20,
             CopyBytesPerSecond = Number(SettingKeys.CopyRate, 1, 10_000) << 20,
-            LogLevel = Level(),
+            LogLevel = LogLevels.Read(raw),
             LogFormat = Format(),
             TraceLink = TraceLink(),
         };
@@ -338,24 +339,6 @@ internal sealed class SettingsValidator(RawSettings raw)
 
     // The configured value of a setting, or its default.
     private string Text(string key) => raw.Get(key) ?? SettingKeys.Find(key).Default!;
-
-    private LogLevel Level()
-    {
-        switch (Text(SettingKeys.LogLevel))
-        {
-            case "debug":
-                return LogLevel.Debug;
-            case "information":
-                return LogLevel.Information;
-            case "warning":
-                return LogLevel.Warning;
-            case "error":
-                return LogLevel.Error;
-            case var other:
-                _errors.Add($"--{SettingKeys.LogLevel}: '{other}' is not one of debug, information, warning, error.");
-                return LogLevel.Information;
-        }
-    }
 
     private LogFormat Format()
     {

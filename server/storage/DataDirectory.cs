@@ -41,6 +41,9 @@ internal sealed class DataDirectory : IDisposable
 
         /// <inheritdoc cref="DataDirectory.HasFoundCluster"/>
         public bool HasFoundCluster { get; init; }
+
+        /// <inheritdoc cref="DataDirectory.PreviousClusterId"/>
+        public Guid? PreviousClusterId { get; init; }
     }
 
     private DataDirectory(string path, FirstStartMarker firstStartMarker, FileStream taken)
@@ -70,9 +73,25 @@ internal sealed class DataDirectory : IDisposable
     /// </summary>
     public bool HasFoundCluster => _firstStartMarker.HasFoundCluster;
 
+    /// <summary>
+    /// The cluster whose state a restore or force-quorum has put into this directory; null if neither has run here.
+    /// </summary>
+    public Guid? PreviousClusterId => _firstStartMarker.PreviousClusterId;
+
     /// <summary>True if a node has joined or formed a cluster in this directory. The node may be running.</summary>
     public static bool HasCluster(string path) =>
         System.IO.Path.Combine(path, MarkName) is var mark && File.Exists(mark) && Read(mark).ClusterId is not null;
+
+    /// <summary>Checks, without a lock or a change, that a node with these names may use the directory.</summary>
+    /// <exception cref="DataDirectoryException">The directory belongs to another node.</exception>
+    public static void CheckOwner(string path, string cluster, string name)
+    {
+        if (System.IO.Path.Combine(path, MarkName) is var mark && File.Exists(mark)
+            && Read(mark) is { Retired: null, IsRestored: false } marker)
+        {
+            ThrowIfOtherNode(marker, path, cluster, name);
+        }
+    }
 
     /// <summary>Creates a directory for a node. If it exists, it must be empty.</summary>
     public static string MakeNew(string path)
@@ -172,6 +191,10 @@ internal sealed class DataDirectory : IDisposable
     public void Retire(string why, bool isRemoved = false) =>
         Change(_firstStartMarker with { Retired = why, IsRemoved = isRemoved });
 
+    /// <summary>Sets <see cref="PreviousClusterId"/>.</summary>
+    public void RecordPreviousCluster(Guid clusterId) =>
+        Change(_firstStartMarker with { PreviousClusterId = clusterId });
+
     /// <summary>Sets <see cref="HasFoundCluster"/>.</summary>
     public void RecordFoundCluster() => Change(_firstStartMarker with { HasFoundCluster = true });
 
@@ -238,6 +261,7 @@ internal sealed class DataDirectory : IDisposable
                 Retired = null,
                 IsRemoved = false,
                 HasFoundCluster = true,
+                PreviousClusterId = null,
             });
         }
     }
@@ -309,14 +333,18 @@ internal sealed class DataDirectory : IDisposable
         }
 
         marker = marker.IsRestored ? marker with { Cluster = cluster, Name = name } : marker;
+        ThrowIfOtherNode(marker, directory, cluster, name);
+        return marker;
+    }
+
+    private static void ThrowIfOtherNode(FirstStartMarker marker, string directory, string cluster, string name)
+    {
         if (marker.Cluster != cluster || marker.Name != name)
         {
             throw new DataDirectoryException(
                 $"The data directory '{directory}' belongs to node '{marker.Name}' of cluster "
                 + $"'{marker.Cluster}', not to '{name}' of '{cluster}'. Check --data-dir, --name and --cluster-name.");
         }
-
-        return marker;
     }
 
     private static FirstStartMarker Read(string path)

@@ -10,6 +10,7 @@ internal sealed record LogEvent(string Category, int Id)
     public static readonly LogEvent NodeStopped = new("Sched.Server.Node", 3);
     public static readonly LogEvent CallsDrained = new("Sched.Server.Node", 4);
     public static readonly LogEvent FilesLeftOpen = new("Sched.Server.Node", 6);
+    public static readonly LogEvent LogLevelChanged = new("Sched.Server.Commands.ConfigFileMonitor", 1);
 
     public static readonly LogEvent WaitingToBeAdded = new("Sched.Server.Membership.Bootstrapper", 1);
     public static readonly LogEvent WaitingForMembers = new("Sched.Server.Membership.Bootstrapper", 2);

@@ -70,9 +70,10 @@ internal sealed class AlertingCluster : IDisposable
 
     /// <summary>Creates the feature level monitor of a cluster's first node, backed by the given leader.</summary>
     public static (FeatureLevelMonitor Levels, MemberChanges Changes, PeerTable Peers) NewLevelMonitor(
-        FaultFreeLeader leader, MemberLog log, string[] members, Func<MemberAddress, CallInvoker>? connect = null)
+        FaultFreeLeader leader, MemberLog log, string[] members, Func<MemberAddress, CallInvoker>? connect = null,
+        bool isManual = false)
     {
-        var (self, status, node, peers) = NewNode(leader, new MemoryStore(), members, connect);
+        var (self, status, node, peers) = NewNode(leader, new MemoryStore(), members, connect, isManual);
         var reports = new NodeReportBuilder(self, node, status, peers, log);
         var transfer = new LeadershipTransfer(self, status.Alerts, peers, log, reports);
         var changes = new MemberChanges(self, leader.Runtime, peers, log, reports, transfer);
@@ -81,13 +82,15 @@ internal sealed class AlertingCluster : IDisposable
 
     /// <summary>Creates the parts of the first node of a cluster, backed by the given leader.</summary>
     public static (LocalNode Self, NodeStatus Status, Replica Replica, PeerTable Peers) NewNode(
-        FaultFreeLeader leader, IRecordReader store, string[] members, Func<MemberAddress, CallInvoker>? connect = null)
+        FaultFreeLeader leader, IRecordReader store, string[] members, Func<MemberAddress, CallInvoker>? connect = null,
+        bool isManual = false)
     {
         var address = new IPEndPoint(IPAddress.Loopback, 1);
         var settings = new NodeSettings
         {
             Name = "n1",
             NeedsTokens = false,
+            ManualFinalize = isManual,
             Cluster = "watched",
             DataDirectory = "/",
             Api = address,

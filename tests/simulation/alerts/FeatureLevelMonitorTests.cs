@@ -21,6 +21,48 @@ public sealed class FeatureLevelMonitorTests
     public void The_feature_level_rises_when_all_members_have_supported_the_next_level_for_a_day() =>
         NextVersion.Run(NextVersion.Compile(), Rise, "n3");
 
+    [Fact]
+    [Trait("Category", "Slow")]
+    public void The_feature_level_does_not_rise_by_itself_while_any_member_finalizes_manually() =>
+        NextVersion.Run(NextVersion.Compile(), Hold, "n3");
+
+    internal static void Hold(string last)
+    {
+        using var leader = new FaultFreeLeader(level: FeatureLevels.First);
+        var (levels, _, peers) = AlertingCluster.NewLevelMonitor(leader, new MemberLog(), ["n1", last]);
+
+        // The setting also cancels a deadline that is already running.
+        Pass(hours: 23, isManual: false);
+        Assert.NotNull(Next()?.AtMs);
+        Pass(hours: 72, isManual: true);
+        Assert.Equal((FeatureLevels.Newest, null), Next());
+
+        // Removing the setting starts a whole day.
+        Pass(hours: 23, isManual: false);
+        Assert.NotNull(Next()?.AtMs);
+
+        // The leader's own setting counts too.
+        (levels, _, peers) = AlertingCluster.NewLevelMonitor(leader, new MemberLog(), ["n1", last], isManual: true);
+        Pass(hours: 72, isManual: false);
+        Assert.Equal((FeatureLevels.Newest, null), Next());
+
+        leader.Run(() => levels.FinalizeAsync("test"));
+        Assert.Equal(FeatureLevels.Newest, leader.Read(static engine => engine.Level));
+
+        (int Level, long? AtMs)? Next() => leader.Read(FeatureLevelMonitor.Next);
+
+        void Pass(int hours, bool isManual)
+        {
+            for (var end = leader.Time.Elapsed + TimeSpan.FromHours(hours); leader.Time.Elapsed < end;)
+            {
+                leader.Rest(BetweenLooks);
+                peers.Find(last)!.Receive(
+                    new NodeReport { NewestFeatureLevel = FeatureLevels.Newest, IsFinalizeManual = isManual });
+                leader.Run(levels.LookAsync);
+            }
+        }
+    }
+
     /// <summary>The test body. It is a static method so that it can be run against the next version's engine.</summary>
     internal static void Rise(string last)
     {
@@ -55,7 +97,7 @@ public sealed class FeatureLevelMonitorTests
 
         int Level() => leader.Read(static engine => engine.Level);
 
-        (int Level, long AtMs)? Next() => leader.Read(FeatureLevelMonitor.Next);
+        (int Level, long? AtMs)? Next() => leader.Read(FeatureLevelMonitor.Next);
 
         void Pass(int hours, int? known)
         {

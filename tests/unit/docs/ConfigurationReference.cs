@@ -16,7 +16,7 @@ internal static class ConfigurationReference
             "This page lists the settings and exit codes of `schedd`. Flags override environment variables, which "
             + "override the JSON file given with `--config FILE`. In the file, a setting has its flag's name without "
             + "the leading dashes, and a switch is `true` or `false`. For subcommands and the development node "
-            + "(`--dev`), run `schedd --help`.");
+            + "(`--dev`), run `schedd --help`. To check the settings without starting a node, add `--check-config`.");
         page.Code("json", """{ "name": "n1", "data-dir": "/var/lib/sched", "api": "10.0.0.1:7070" }""");
         AddSettings(page, "Settings", SettingKeys.Usual);
         AddSettings(page, "Advanced settings", SettingKeys.Seldom);

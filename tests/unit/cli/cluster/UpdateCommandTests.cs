@@ -92,6 +92,15 @@ public sealed class UpdateCommandTests
     }
 
     [Fact]
+    public async Task The_status_names_the_command_if_the_upgrade_is_finalized_manually()
+    {
+        _cluster.NextFeatureLevel = 2;
+
+        Assert.Equal(0, await _terminal.RunAsync("cluster status"));
+        Assert.Contains("schedctl cluster finalize", _terminal.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Finalize_completes_an_upgrade_immediately()
     {
         Assert.Equal(0, await _terminal.RunAsync("cluster finalize"));
