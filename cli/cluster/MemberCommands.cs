@@ -17,7 +17,9 @@ internal static class MemberCommands
     public static Command NewInit(GlobalOptions globals, CliEnvironment environment)
     {
         var init = new Command(
-            "init", "Creates a single-node cluster on an empty node. Run it on that node, through its admin socket.");
+            "init",
+            "Creates a single-node cluster on an empty node. Run it on that node, through its admin socket. If the "
+            + "settings list several members, start all of them empty, run it on the first by name, and add the rest.");
         init.SetAction(globals, environment, async (context, _, stop) =>
         {
             var answer = await context.CallAsync(context.Cluster.InitClusterAsync(new(), cancellationToken: stop));

@@ -12,17 +12,22 @@ namespace Sched.Server.Cluster;
 /// <remarks>
 /// Every node reports these metrics. Only the leader reports the replication lag, with the label <c>peer</c>. An age is
 /// absent until there is a checkpoint or a backup. Any node can serve a backup, so use the lowest age of all nodes.
+/// The node that started a cluster after a restore or <c>force-quorum</c> reports the old cluster's ID in the label
+/// <c>previous_id</c> of <c>sched_cluster_info</c>.
 /// </remarks>
 internal sealed class NodeMetrics : IDisposable
 {
     private readonly Meter _meter = new(MetricsPipeline.MeterName);
 
     public NodeMetrics(
-        Replica node, NodeStatus status, PeerTable peers, RaftNode raft, LeaderRoute route, WorkerEndpoint workers)
+        Replica node, NodeStatus status, PeerTable peers, RaftNode raft, LeaderRoute route, WorkerEndpoint workers,
+        Guid? previousClusterId)
     {
         ProcessMetrics.AddTo(_meter);
         var build = new Measurement<long>(1, new("version", BuildInfo.Version), new("sched.node", node.Settings.Name));
         _meter.CreateObservableGauge("sched.build.info", () => build, "", "1, with the version and the node's name.");
+        var origin = new Measurement<long>(1, new KeyValuePair<string, object?>("previous_id", $"{previousClusterId}"));
+        _meter.CreateObservableGauge("sched.cluster.info", () => origin, "", "1, with the previous cluster's ID.");
         Gauge("sched.is_leader", "", "1 if this node is the leader.", () => node.IsLeading ? 1 : 0);
         Gauge("sched.has_leader", "", "1 if this node knows the leader.", () => route.Leader is null ? 0 : 1);
         AddRaft(peers, raft);

@@ -28,12 +28,17 @@ internal static class ForceQuorum
         };
         var command = StoppedNodeCommand.New(
             Name, "Recovers one node after permanent quorum loss.", terminal,
-            (directory, parsed) => parsed.GetValue(acceptLoss)
-                ? BeginAsync(directory, terminal.Output)
+            (directory, parsed) => directory.ClusterId is null ? throw NoData(directory)
+                : parsed.GetValue(acceptLoss) ? BeginAsync(directory, terminal.Output)
                 : AnnounceAsync(directory, terminal.Output));
         command.Add(acceptLoss);
         return command;
     }
+
+    // Success would tell the operator to empty the directories of all other nodes, including the real survivor's.
+    private static DataDirectoryException NoData(DataDirectory directory) => new(
+        $"The node in '{directory.Path}' has no data of a cluster. Run 'schedd {Name}' on a member that has kept its "
+        + "data directory. If there is none, restore a backup: schedd restore.");
 
     private static async Task<int> AnnounceAsync(DataDirectory directory, TextWriter output)
     {
@@ -53,6 +58,12 @@ internal static class ForceQuorum
 
     private static async Task<int> BeginAsync(DataDirectory directory, TextWriter output)
     {
+        // When the command is repeated, the cluster from the first run has never started.
+        if (!directory.IsRestored)
+        {
+            directory.RecordPreviousCluster(directory.ClusterId!.Value);
+        }
+
         // Mark the directory as retired until this command completes, so that after an interruption the node cannot
         // start as a member of the old cluster.
         directory.Retire($"'schedd {Name}' was interrupted here. Run it again.");
@@ -94,6 +105,11 @@ internal static class ForceQuorum
             {
                 throw new InvalidDataException($"Entry {failed.Index} of the log cannot be applied: {failed.Error}");
             }
+        }
+
+        if (!host.Read(static engine => engine.IsBootstrapped))
+        {
+            throw NoData(directory);
         }
 
         // A checkpoint requires an entry from this node's term, so append one.

@@ -37,6 +37,9 @@ internal sealed partial class Bootstrapper(
     /// <summary>Tells the other nodes about this node until it is a member.</summary>
     public required NodeAnnouncer Announcer { get; init; }
 
+    // Only this node may initialize a cluster, so that two simultaneous requests cannot create two clusters.
+    private string FirstMember => MembersOf(node.Settings).First();
+
     public void Dispose() => _joining.Dispose();
 
     /// <summary>The members from the settings, in the same order on all nodes.</summary>
@@ -64,9 +67,7 @@ internal sealed partial class Bootstrapper(
         {
             var next = directory.HasFoundCluster
                 ? "It has found an existing cluster. To create a new one, stop all nodes and empty their directories"
-                : node.Settings.Members.Count == 1
-                ? "To create a new cluster instead, run 'schedctl cluster init' on this node"
-                : "To create a new cluster instead, start all members with --bootstrap";
+                : $"To create a new cluster instead, run 'schedctl cluster init' on node '{FirstMember}'";
             Log.Outside(_logger, directory.Path, node.Settings.Name, next);
         }
 
@@ -91,12 +92,19 @@ internal sealed partial class Bootstrapper(
             start);
     }
 
-    /// <summary>Bootstraps a single-node cluster. Returns false if this node already belongs to a cluster.</summary>
+    /// <summary>
+    /// Bootstraps a single-node cluster, if all other configured members are empty and waiting to be added. Returns
+    /// false if this node already belongs to a cluster.
+    /// </summary>
     /// <param name="start">Starts the log.</param>
-    public Task<bool> InitializeAsync(Func<Task> start) => EnterAsync(
-        () => WhyNotInitialize() is { } why ? ApiErrors.CannotInitialize(node.Settings.Name, why) : null,
-        () => Form([node.Settings.Own.ToMember(directory.NodeId)]),
-        start);
+    public async Task<bool> InitializeAsync(Func<Task> start)
+    {
+        var doubtful = await search.FindNotWaitingAsync();
+        return await EnterAsync(
+            () => WhyNotInitialize(doubtful) is { } why ? ApiErrors.CannotInitialize(node.Settings.Name, why) : null,
+            () => Form([node.Settings.Own.ToMember(directory.NodeId)]),
+            start);
+    }
 
     /// <summary>
     /// Warns about configured members that are not in the cluster. The member list in the Raft log is authoritative, so
@@ -184,13 +192,16 @@ internal sealed partial class Bootstrapper(
         status.OldClusterMember = null;
     }
 
-    private string? WhyNotInitialize() =>
+    private string? WhyNotInitialize(string[] doubtful) =>
         directory.ClusterId is not null ? null
-        : node.Settings.Members.Count > 1 || node.Settings.Join is not null
-            ? "its settings name other nodes. Add it to their cluster, or start all members with --bootstrap"
+        : node.Settings.Join is not null ? $"it is configured to join one. Remove --{SettingKeys.Join}"
         : directory.HasFoundCluster || Announcer.HasFoundCluster
             ? "it has found an existing cluster. Add it to that cluster, or stop that cluster and empty this node's "
                 + "directory"
+        : node.Settings.Name != FirstMember ? $"only the first member by name can. Run the command on '{FirstMember}'"
+        : doubtful.Length > 0
+            ? $"these members are unreachable or not empty: {string.Join(", ", doubtful)}. They may have a cluster's "
+                + "data. Start them, and try again"
         : IsUnset(node.Time.GetUtcNow()) ? "its clock is not set. Set it, for example with NTP"
         : null;
 

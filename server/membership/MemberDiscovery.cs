@@ -68,6 +68,17 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
         async Task ReadAsync() => _configured = await node.Settings.FindMembersAsync();
     }
 
+    /// <summary>Returns the other configured members that do not confirm that they are waiting to be added.</summary>
+    public async Task<string[]> FindNotWaitingAsync()
+    {
+        var names = await Task.WhenAll((await LookUpAsync()).Where(member => member.Name != node.Settings.Name).Select(
+            async member =>
+                member.IsKnown && (await IdentifyAsync(member, CancellationToken.None))?.PendingName == member.Name
+                    ? null
+                    : member.Name));
+        return [.. names.OfType<string>()];
+    }
+
     /// <summary>Probes a member's candidate addresses and switches to the one that responds.</summary>
     public async Task<bool> FindAsync(PeerLink lost, CancellationToken token)
     {

@@ -33,6 +33,7 @@ internal static class BackupFile
         try
         {
             CopyFiles(backup, directory);
+            directory.RecordPreviousCluster(Guid.Parse(backup.Head.ClusterId));
             ClusterSeeder.Begin(directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.Change(
                 directory.Path, part, engine =>
                 {

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Sched.Tests.Integration.Metrics;
 using Sched.Tests.Integration.Raft;
 using Sched.Tests.Integration.Server;
 using Sched.Tests.Nodes;
@@ -90,6 +91,8 @@ public sealed class BackupTests
         await cluster.LeaderAsync();
 
         Assert.Equal((true, false), (await cluster[0].HasAsync("before"), await cluster[0].HasAsync("after")));
+        Assert.Equal(
+            1, (await Scrape.OfAsync(cluster[0].Address)).Value("sched_cluster_info", cluster[2].ReadClusterId()));
         Assert.Null(await cluster[0].SubmitAsync("held_leases"));
         using var worker = Work(cluster[0]);
         await worker.WaitForOutputAsync("schedctl cluster resume");
