@@ -11,6 +11,19 @@ groups:
         expr: group by (job, instance, sched_node) (sched_build_info)
       - record: cluster:sched_queues_omitted:max
         expr: max by (sched_cluster, sched_cluster_id) (sched_queues_omitted)
+      - record: cluster:sched_backup_timestamp_seconds:max
+        expr: max by (sched_cluster, sched_cluster_id) (time() - sched_backup_age_seconds{sched_cluster_id!=""})
+
+      # The clusters from which another cluster was recovered, by a restore or force-quorum. The value is 1 if both are
+      # running, as in a rehearsal, and 0 if only the new cluster is.
+      - record: cluster:sched_recovered_cluster_running:max
+        expr: |
+          group by (sched_cluster, sched_cluster_id) (sched_has_leader)
+            and group by (sched_cluster, sched_cluster_id) (
+              label_replace(sched_cluster_info{previous_id!=""}, "sched_cluster_id", "$1", "previous_id", "(.*)"))
+          or
+          0 * group by (sched_cluster, sched_cluster_id) (
+              label_replace(sched_cluster_info{previous_id!=""}, "sched_cluster_id", "$1", "previous_id", "(.*)"))
 
       # Each leader continues the totals of the previous leader. A rate per instance would miss the work around a
       # leader change, and count work twice when a node leads again, so merge the instances first.
@@ -41,10 +54,12 @@ groups:
 
   - name: sched.alerts
     rules:
+      # A recovered cluster ends the alert of the old cluster, unless they have run side by side.
       - alert: SchedClusterDown
         expr: |
           group by (sched_cluster, sched_cluster_id) (last_over_time(sched_has_leader{sched_cluster_id!=""}[1d]))
             unless on (sched_cluster_id) sched_has_leader
+            unless max_over_time(cluster:sched_recovered_cluster_running:max[1d]) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -118,7 +133,10 @@ groups:
       # The alerts that Sched raises itself. Critical ones stay critical, except NO_LEADER, which one isolated node also
       # raises. keep_firing_for covers a leader change, during which no node reports namespace alerts or queues.
       - alert: SchedAlertFiring
-        expr: max by (sched_cluster, sched_cluster_id, sched_namespace, kind) (sched_alerts) > 0
+        expr: |
+          max by (sched_cluster, sched_cluster_id, sched_namespace, kind, queue, schedule, job_type, calendar) (
+            sched_alerts
+          ) > 0
         for: 1m
         keep_firing_for: 1m
         labels:
@@ -129,8 +147,12 @@ groups:
             "TOKEN_UNREADABLE" }}critical{{ else }}warning{{ end }}
         annotations:
           summary: >-
-            Sched cluster {{ $labels.sched_cluster }} has the alert
-            {{ $labels.kind }}{{ with $labels.sched_namespace }} in namespace {{ . }}{{ end }}.
+            Sched cluster {{ $labels.sched_cluster }} has the alert {{ $labels.kind }}
+            {{- with $labels.queue }} for queue {{ . }}{{ end }}
+            {{- with $labels.schedule }} for schedule {{ . }}{{ end }}
+            {{- with $labels.job_type }} for job type {{ . }}{{ end }}
+            {{- with $labels.calendar }} for calendar {{ . }}{{ end }}
+            {{- with $labels.sched_namespace }} in namespace {{ . }}{{ end }}.
           command: "schedctl status{{ with $labels.sched_namespace }} -n {{ . }}{{ end }}"
           runbook: "docs/reference/alerts.md#{{ $labels.kind | toLower }}"
 
@@ -151,6 +173,31 @@ groups:
           summary: "{{ $value | humanize }} jobs of queue {{ $labels.queue }} have failed and will not be retried."
           command: "schedctl job errors --queue {{ $labels.queue }} -n {{ $labels.sched_namespace }}"
           runbook: "docs/operate/monitoring.md#schedjobsdead"
+
+      # 26 hours suit nightly backups. The range covers the loss of the node that sent the last backup.
+      - alert: SchedBackupOld
+        expr: |
+          (time() - max_over_time(cluster:sched_backup_timestamp_seconds:max[2d])
+            and on (sched_cluster_id) sched_has_leader) > 93600
+        for: 5m
+        keep_firing_for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Sched cluster {{ $labels.sched_cluster }} has had no backup for {{ $value | humanizeDuration }}."
+          command: schedctl audit list --since 2d
+          runbook: "docs/operate/monitoring.md#schedbackupold-and-schedbackupmissing"
+
+      # A backup that has never succeeded has no age. The range keeps a restart from resetting 'for'.
+      - alert: SchedBackupMissing
+        expr: |
+          group by (sched_cluster, sched_cluster_id) (last_over_time(sched_has_leader{sched_cluster_id!=""}[1h]))
+            unless on (sched_cluster_id) last_over_time(sched_backup_age_seconds[1h])
+        for: 26h
+        labels: { severity: warning }
+        annotations:
+          summary: "No node of Sched cluster {{ $labels.sched_cluster }} has sent a backup."
+          command: schedctl audit list --since 2d
+          runbook: "docs/operate/monitoring.md#schedbackupold-and-schedbackupmissing"
 
       # The next two rules join with the scraped nodes, which adds the node's name and drops removed nodes.
       - alert: SchedDiskSlow

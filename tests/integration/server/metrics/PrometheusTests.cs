@@ -71,6 +71,7 @@ public sealed partial class PrometheusTests
         ["p99 submission latency in seconds"] = (1e-6, 20),
         ["SchedFrequentLeaderChanges"] = (0, 100),
         ["SchedQueueBacklog"] = (0, 300),
+        ["SchedBackupOld"] = (0, 600),
 
         // Accept any value: other processes share the disk, so a one-day forecast from a minute of data is arbitrary.
         ["SchedDiskFillingUp"] = (double.MinValue, double.MaxValue),
@@ -252,7 +253,7 @@ public sealed partial class PrometheusTests
     /// <summary>Checks that the active alerts suggest working commands.</summary>
     private static async Task CheckCommandsAsync(PrometheusServer prometheus, ScheddNode node)
     {
-        await WaitForAlertAsync(prometheus, "alertname='SchedAlertFiring'");
+        await WaitForAlertAsync(prometheus, "alertname='SchedAlertFiring', queue='lonely'");
         var alerts = (await prometheus.OpenAlertsAsync()).SelectMany(static alert => alert).ToArray();
         Assert.All(alerts, static alert => Assert.DoesNotMatch("<no value>|<error|  ", alert.Summary));
         foreach (var command in alerts.Select(static alert => alert.Command).Distinct())

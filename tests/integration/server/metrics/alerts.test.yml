@@ -63,6 +63,54 @@ tests:
           - labels: '{severity="critical"}'
             value: 1
 
+  - name: A recovery ends the alert of the old cluster only
+    interval: 1m
+    input_series:
+      - series: 'sched_has_leader{sched_cluster_id="a", instance="1"}'
+        values: 1x4 stale
+      - series: 'sched_has_leader{sched_cluster_id="c", instance="3"}'
+        values: 1x4 stale
+      - series: 'sched_has_leader{sched_cluster_id="b", instance="2"}'
+        values: _x10 1x4 stale
+      - series: 'sched_cluster_info{sched_cluster_id="b", instance="2", previous_id="a"}'
+        values: _x10 1x4 stale
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedClusterDown", alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - labels: '{sched_cluster_id="a", severity="critical"}'
+            value: 1
+          - labels: '{sched_cluster_id="c", severity="critical"}'
+            value: 1
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedClusterDown", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - labels: '{sched_cluster_id="c", severity="critical"}'
+            value: 1
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedClusterDown", alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - labels: '{sched_cluster_id="b", severity="critical"}'
+            value: 1
+          - labels: '{sched_cluster_id="c", severity="critical"}'
+            value: 1
+
+  - name: A restore rehearsal does not hide an outage of the original cluster
+    interval: 1m
+    input_series:
+      - series: 'sched_has_leader{sched_cluster_id="a", instance="1"}'
+        values: 1x4 stale
+      - series: 'sched_has_leader{sched_cluster_id="b", instance="2"}'
+        values: _x2 1x10
+      - series: 'sched_cluster_info{sched_cluster_id="b", instance="2", previous_id="a"}'
+        values: _x2 1x10
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedClusterDown", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - labels: '{sched_cluster_id="a", severity="critical"}'
+            value: 1
+
   - name: A cluster that never forms pages
     interval: 1m
     input_series:
@@ -235,6 +283,26 @@ tests:
           - labels: '{sched_cluster_id="a", severity="warning", kind="SCHEDULE_LATE", sched_namespace="shop"}'
             value: 1
 
+  - name: A second stalled queue fires its own alert
+    interval: 1m
+    input_series:
+      - series: 'sched_alerts{sched_cluster_id="a", instance="1", kind="QUEUE_STUCK", queue="mail"}'
+        values: 1x5
+      - series: 'sched_alerts{sched_cluster_id="a", instance="1", kind="QUEUE_STUCK", queue="sms"}'
+        values: _x3 1x2
+      - series: 'sched_alerts{sched_cluster_id="a", instance="1", kind="SCHEDULE_LATE", schedule="report"}'
+        values: 1x5
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedAlertFiring", alertstate="firing"})
+        eval_time: 4m
+        exp_samples:
+          - labels: '{sched_cluster_id="a", severity="critical", kind="QUEUE_STUCK", queue="mail"}'
+            value: 1
+          - labels: '{sched_cluster_id="a", severity="critical", kind="QUEUE_STUCK", queue="sms"}'
+            value: 1
+          - labels: '{sched_cluster_id="a", severity="warning", kind="SCHEDULE_LATE", schedule="report"}'
+            value: 1
+
   - name: A namespace alert keeps firing during a leader change
     interval: 1m
     input_series:
@@ -384,6 +452,51 @@ tests:
       - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedJobsDead", alertstate="firing"})
         eval_time: 5m
         exp_samples: []
+
+  - name: An old backup fires until any node sends a new one, and not when that node is lost
+    interval: 1m
+    input_series:
+      - series: 'sched_has_leader{sched_cluster_id="a", instance="1"}'
+        values: 1x40
+      - series: 'sched_backup_age_seconds{sched_cluster_id="a", instance="1"}'
+        values: 93000+60x40
+      - series: 'sched_backup_age_seconds{sched_cluster_id="a", instance="2"}'
+        values: _x20 0+60x4 stale
+      - series: 'sched_has_leader{sched_cluster_id="b", instance="3"}'
+        values: 1x40
+      - series: 'sched_backup_age_seconds{sched_cluster_id="b", instance="3"}'
+        values: 600+60x40
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedBackupOld", alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedBackupOld", alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - labels: '{sched_cluster_id="a", severity="warning"}'
+            value: 1
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedBackupOld", alertstate="firing"})
+        eval_time: 40m
+        exp_samples: []
+
+  - name: A cluster without any backup fires after 26 hours, despite a restart
+    interval: 5m
+    input_series:
+      - series: 'sched_has_leader{sched_cluster_id="a", instance="1"}'
+        values: 1x100 stale _ 1x230
+      - series: 'sched_has_leader{sched_cluster_id="b", instance="2"}'
+        values: 1x330
+      - series: 'sched_backup_age_seconds{sched_cluster_id="b", instance="2"}'
+        values: _x200 0+300x130
+    promql_expr_test:
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedBackupMissing", alertstate="firing"})
+        eval_time: 25h
+        exp_samples: []
+      - expr: sum without (alertname, alertstate) (ALERTS{alertname="SchedBackupMissing", alertstate="firing"})
+        eval_time: 27h
+        exp_samples:
+          - labels: '{sched_cluster_id="a", severity="warning"}'
+            value: 1
 
   - name: Only the node with the slow disk fires
     interval: 1m
