@@ -6,6 +6,7 @@ replicas: 3
 image:
   repository: localhost/sched
   tag: "" # Default: the chart's appVersion.
+  digest: "" # Such as sha256:0123... It replaces the tag.
   pullPolicy: IfNotPresent
   pullSecrets: [] # Names of Secrets.
 
@@ -15,13 +16,15 @@ secrets:
   bootstrapToken: sched-bootstrap-token # Key 'token': the first admin token. "" installs none.
   ca: sched-ca # Key 'ca.pem': the CA that workers, backups and the PodMonitor trust.
 
-# Forms a cluster when all 3 or 5 volumes are empty. A single node ignores this and needs 'schedctl cluster init'.
-bootstrap: true
+# Forms a cluster without 'schedctl cluster init' whenever all 3 or 5 volumes are empty. That hides the loss of all
+# volumes, so use it only for disposable clusters. A single node ignores it.
+bootstrap: false
 
 # Lets the leader replace a member that has lost its volume, while the other members have a quorum.
 autoReplace: false
 
 # Further settings of the nodes, named as in docs/reference/configuration.md. For example: {log-format: json}
+# A change restarts the pods, except for log-level.
 settings: {}
 
 # Further environment variables of the nodes. For example:
@@ -50,6 +53,10 @@ clusterDomain: cluster.local
 spread:
   machines: required
   zones: preferred
+
+# Whether a drain may evict a pod that is not ready: AlwaysAllow, or IfHealthyBudget to block the drain while another
+# pod is not ready either.
+unhealthyPodEvictionPolicy: AlwaysAllow
 
 nodeSelector: {}
 tolerations: []
@@ -102,6 +109,12 @@ backup:
 restore:
   file: ""
 
+# For the offline commands of schedd. Enable it first, which stops all nodes, and set the command when they have exited.
+maintenance:
+  enabled: false
+  node: "" # The pod on whose volume a Job runs the command, such as sched-2.
+  command: "" # verify, lower-term, force-quorum, or force-quorum --accept-loss.
+
 # Worker Deployments, by name. Each gets SCHED_ENDPOINTS, SCHED_CA_FILE and SCHED_TOKEN_FILE.
 workers: {}
 #  mail:
@@ -113,6 +126,15 @@ workers: {}
 #    envFrom: []
 #    resources: {}
 #    terminationGracePeriodSeconds: 30
+#    volumes: [] # The names 'secrets' and 'tmp' are taken.
+#    volumeMounts: []
+#    nodeSelector: {} # Default: that of the nodes.
+#    tolerations: [] # Default: those of the nodes.
+#    affinity: {}
+#    podLabels: {}
+#    podAnnotations: {}
+#    serviceAccount:
+#      annotations: {} # For a cloud's workload identity, such as eks.amazonaws.com/role-arn.
 #    jobNamespaces: [] # Kubernetes namespaces in which the worker may manage Jobs.
 #    keda: # Scales the Deployment by the queue's ready and leased jobs. Needs KEDA and podMonitor.
 #      prometheus: http://prometheus-operated.monitoring:9090

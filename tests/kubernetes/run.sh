@@ -8,7 +8,7 @@
 # Each scenario starts and ends with three ready nodes in the current namespace.
 
 # 'rollout' is last because its data would slow down the others.
-all=(delete_leader lost_volume upgrade scale cronjob single_node backup_restore rollout)
+all=(delete_leader lost_volume lost_quorum upgrade scale cronjob single_node backup_restore rollout)
 read -ra scenarios <<<"${SCENARIOS:-${all[*]}}"
 nodes=app.kubernetes.io/instance=sched,app.kubernetes.io/component=node
 
@@ -161,7 +161,7 @@ mkdir "$STATE/operator"
 cd "$STATE/operator" || exit 1
 ln -s "$here/../../deploy" deploy
 ln -s "$IMAGE" "$(grep --only-matching '[^ ]*\.tar' "$RUNBOOK/Install.1")"
-for number in {1..16}; do add_volume "disk$number"; done
+for number in {1..24}; do add_volume "disk$number"; done
 
 run_scenario install
 for name in "${scenarios[@]}"; do

@@ -58,6 +58,40 @@ scenario_lost_volume() {
     check_load
 }
 
+# lose_volumes POD...: the pods restart with new, empty volumes.
+lose_volumes() {
+    local pod
+    kubectl delete pvc "${@/#/data-}" --wait=false
+    kubectl delete pod "$@"
+    for pod; do eventually has_started "$pod"; done
+}
+
+has_no_ready_pod() { [[ $(pods "map(select($is_ready)) | length") == 0 ]]; }
+has_applied() { (($(member "$1" .applied_index) >= $2)); }
+
+# Two of three volumes are lost. The jobs that are waiting on the survivor must run once, and no finished job again.
+scenario_lost_quorum() {
+    start_load
+    stop_worker
+    eventually has_lines acked $(($(wc --lines <ran) + 20))
+    stop_submitter
+    local before
+    before=$(cluster_status .cluster_id)
+    eventually has_applied sched-2 "$(cluster_status '[.members[].commit_index | tonumber] | max')"
+    lose_volumes sched-0 sched-1
+    eventually has_no_ready_pod
+    rejected "cannot create a cluster" kubectl exec sched-0 -- schedctl cluster init
+
+    runbook "Recover from quorum loss" 1 2
+    equal data-sched-2 "$(kubectl get pvc --selector $nodes --output 'jsonpath={.items[*].metadata.name}')"
+    runbook "Recover from quorum loss" 3
+    expect_nodes 3
+    [[ $(cluster_status .cluster_id) != "$before" ]]
+    start_worker
+    start_submitter
+    check_load 300
+}
+
 is_fetching() { [[ $(member "$1" '.total_fetch_bytes // 0') != 0 ]]; }
 uid() { kubectl get pod "$1" --output 'jsonpath={.metadata.uid}'; }
 
@@ -96,6 +130,8 @@ scenario_rollout() {
     check_load
 }
 
+has_changed_log_level() { [[ $(kubectl logs "$1") == *ConfigFileMonitor* ]]; }
+
 # The upgrade also turns on automatic replacement, which then heals a lost volume without a command.
 scenario_upgrade() {
     start_load
@@ -104,6 +140,11 @@ scenario_upgrade() {
     source upgrade.sh
     expect_nodes 3
     kubectl logs sched-0 | jq --exit-status --slurp 'length > 0'
+
+    before=$(processes)
+    helm upgrade sched deploy/helm --reuse-values --set settings.log-level=warning
+    eventually has_changed_log_level sched-0
+    equal "$before" "$(processes)"
 
     before=$(node_id sched-0)
     runbook "Replace a lost volume" 1
@@ -203,6 +244,11 @@ scenario_single_node() {
     kubectl rollout status statefulset sched
     expect_nodes 3
     check_load
+
+    # Three empty nodes must wait too. 'created' is false if they have formed a cluster themselves.
+    lose_volumes sched-0 sched-1 sched-2
+    eventually kubectl exec sched-0 -- schedctl cluster init --output json >init.log
+    equal true "$(tail --lines 1 init.log | jq .created)"
     helm uninstall sched
     kubectl config set-context --current --namespace "$home"
 }

@@ -15,7 +15,9 @@ app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
 {{- define "sched.image" -}}
-{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- with .Values.image -}}
+{{ .repository }}{{ if .digest }}@{{ .digest }}{{ else }}:{{ .tag | default $.Chart.AppVersion }}{{ end }}
+{{- end }}
 {{- end }}
 
 {{/* The host name for clients. */}}
@@ -35,20 +37,22 @@ app.kubernetes.io/component: {{ last . }}
 {{- end -}}
 {{- end }}
 
-{{/* The fields that all pods share. Service links are off because their variables would start with SCHED_. */}}
+{{/*
+The fields that all pods share. Takes the values. Service links are off because their variables would start with SCHED_.
+*/}}
 {{- define "sched.pod" -}}
 enableServiceLinks: false
-securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
-{{- with .Values.image.pullSecrets }}
+securityContext: {{- toYaml .podSecurityContext | nindent 2 }}
+{{- with .image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
   {{- end }}
 {{- end }}
-{{- with .Values.nodeSelector }}
+{{- with .nodeSelector }}
 nodeSelector: {{- toYaml . | nindent 2 }}
 {{- end }}
-{{- with .Values.tolerations }}
+{{- with .tolerations }}
 tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- end }}

@@ -18,7 +18,7 @@ spec:
         metadata:
           labels: {{- $labels | nindent 12 }}
         spec:
-          {{- include "sched.pod" . | nindent 10 }}
+          {{- include "sched.pod" .Values | nindent 10 }}
           automountServiceAccountToken: false
           restartPolicy: Never
           containers:

@@ -7,5 +7,6 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: {{ .Values.unhealthyPodEvictionPolicy }}
   selector:
     matchLabels: {{- $labels | nindent 6 }}

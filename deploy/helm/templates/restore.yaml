@@ -26,7 +26,7 @@ spec:
     metadata:
       labels: {{- $labels | nindent 8 }}
     spec:
-      {{- include "sched.pod" . | nindent 6 }}
+      {{- include "sched.pod" .Values | nindent 6 }}
       automountServiceAccountToken: false
       restartPolicy: Never
       containers:

@@ -1,4 +1,4 @@
-{{- /* No node may start during a restore, because empty nodes would form a new cluster. */}}
+{{- /* No node may start during a restore, because the Job needs the first node's volume. */}}
 {{- if not .Values.restore.file }}
 {{- $name := include "sched.name" . }}
 {{- $labels := include "sched.labels" (list . "node") }}
@@ -51,7 +51,7 @@ immutable, so the API server rejects that change from any tool. Where 'lookup' w
 {{- fail (printf "The chart controls the setting '%s'. Remove it from 'settings', and see values.yaml." .) }}
 {{- end }}
 {{- end }}
-{{- $settings := mergeOverwrite (dict "cluster-name" $name) .Values.settings $fixed -}}
+{{- $settings := mergeOverwrite (dict "cluster-name" $name) (omit .Values.settings "log-level") $fixed -}}
 
 apiVersion: apps/v1
 kind: StatefulSet
@@ -61,7 +61,7 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 spec:
   serviceName: {{ $name }}-nodes
-  replicas: {{ .Values.replicas }}
+  replicas: {{ .Values.maintenance.enabled | ternary 0 .Values.replicas }}
   # No node is ready until a quorum runs, so several nodes must start together. Updates still replace one at a time.
   podManagementPolicy: {{ $policy }}
   selector:
@@ -73,7 +73,7 @@ spec:
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- include "sched.pod" . | nindent 6 }}
+      {{- include "sched.pod" .Values | nindent 6 }}
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 90 # A node finishes its checkpoint before it exits.
       {{- with .Values.priorityClassName }}
@@ -103,7 +103,7 @@ spec:
       containers:
         - name: schedd
           image: {{ include "sched.image" . }}
-          command: [/usr/bin/schedd]
+          command: [/usr/bin/schedd, --config, /etc/sched/schedd.json]
           {{- include "sched.container" . | nindent 10 }}
           {{- if not $single }}
           envFrom:
@@ -140,6 +140,7 @@ spec:
           projected:
             defaultMode: 288 # 0440
             sources:
+              - configMap: {name: {{ $name }}-config}
               - secret: {name: {{ quote .Values.secrets.cluster }}, items: [{key: secret, path: secret}]}
               {{- with .Values.secrets.bootstrapToken }}
               - secret: {name: {{ quote . }}, items: [{key: token, path: token}]}

@@ -16,9 +16,20 @@ spec:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
+      labels: {{- merge (fromYaml $labels) (.podLabels | default dict) | toYaml | nindent 8 }}
+      {{- with .podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
-      {{- include "sched.pod" $ | nindent 6 }}
+      {{- /* A worker's own placement replaces that of the nodes, even if it is empty. */}}
+      {{- $values := deepCopy $.Values }}
+      {{- range $field, $value := pick $worker "nodeSelector" "tolerations" }}
+      {{- $_ := set $values $field $value }}
+      {{- end }}
+      {{- include "sched.pod" $values | nindent 6 }}
+      {{- with .affinity }}
+      affinity: {{- toYaml . | nindent 8 }}
+      {{- end }}
       serviceAccountName: {{ $name }}
       automountServiceAccountToken: {{ not (empty .jobNamespaces) }}
       terminationGracePeriodSeconds: {{ .terminationGracePeriodSeconds | default 30 | int }}
@@ -43,9 +54,15 @@ spec:
           volumeMounts:
             - {name: secrets, mountPath: /etc/sched, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- with .volumeMounts }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
       volumes:
         {{- include "sched.clientVolume" (list $ .tokenSecret) | nindent 8 }}
         - {name: tmp, emptyDir: {}}
+        {{- with .volumes }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -53,6 +70,9 @@ metadata:
   name: {{ $name }}
   namespace: {{ $.Release.Namespace | quote }}
   labels: {{- $labels | nindent 4 }}
+  {{- with dig "serviceAccount" "annotations" dict $worker }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
 {{- range .jobNamespaces }}
 {{- /* The name includes the release's namespace, because two releases can use the same namespace for Jobs. */}}
 {{- $role := printf "%s.%s" $name $.Release.Namespace }}

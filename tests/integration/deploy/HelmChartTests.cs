@@ -19,11 +19,15 @@ public sealed class HelmChartTests
         + "workers.a.keda.namespace=n,workers.a.keda.queue=q,workers.a.keda.jobsPerReplica=5,"
         + "workers.a.keda.minReplicas=0,workers.a.keda.maxReplicas=9";
 
+    private const string ForceQuorum =
+        "--set=maintenance.enabled=true,maintenance.node=sched-2,maintenance.command=force-quorum --accept-loss";
+
     [Theory]
     [InlineData("--set=replicas=1")]
     [InlineData("--set=replicas=3")]
     [InlineData("--set=restore.file=a.backup")]
     [InlineData(Everything)]
+    [InlineData(ForceQuorum)]
     public async Task The_chart_passes_helm_lint(string values)
     {
         var end = await HelmAsync("lint", "--strict", "deploy/helm", values);
@@ -69,6 +73,83 @@ public sealed class HelmChartTests
         @"SCHED_BOOTSTRAP\b", await RenderTextAsync("--set=replicas=1,bootstrap=true"));
 
     [Fact]
+    public async Task Empty_nodes_form_no_cluster_by_default() =>
+        Assert.Equal("false", $"{(await RenderConfigAsync("members"))["SCHED_BOOTSTRAP"]}");
+
+    [Fact]
+    public async Task Maintenance_stops_all_nodes_and_runs_its_command_once_on_the_named_volume()
+    {
+        var job = (await RenderAsync("Job", ForceQuorum))["spec"];
+        var pod = job["template"]["spec"];
+
+        Assert.Equal("0", $"{(await RenderAsync("StatefulSet", ForceQuorum))["spec"]["replicas"]}");
+        Assert.Equal("0", $"{job["backoffLimit"]}");
+        Assert.Equal(
+            ["/usr/bin/schedd", "force-quorum", "--accept-loss", "--data-dir", "/data"],
+            ((YamlSequenceNode)pod["containers"][0]["command"]).Select(static word => $"{word}"));
+        Assert.Equal("data-sched-2", $"{pod["volumes"][0]["persistentVolumeClaim"]["claimName"]}");
+    }
+
+    [Theory]
+    [InlineData("--set=maintenance.node=sched-1")]
+    [InlineData("--set=maintenance.command=force-quorum")]
+    public async Task Another_maintenance_command_or_node_gets_another_Job(string change) => Assert.NotEqual(
+        $"{(await RenderAsync("Job", ForceQuorum))["metadata"]["name"]}",
+        $"{(await RenderAsync("Job", ForceQuorum, change))["metadata"]["name"]}");
+
+    [Fact]
+    public async Task A_digest_replaces_the_tag_in_every_pod()
+    {
+        var digest = $"sha256:{new string('a', 64)}";
+        var text = await RenderTextAsync(
+            ForceQuorum, $"--set=image.digest={digest},backup.enabled=true,workers.a.tokenSecret=a",
+            "--set=workers.a.command={a}");
+
+        Assert.Equal(
+            Enumerable.Repeat($"localhost/sched@{digest}", 4),
+            Parse(text).SelectMany(static resource => resource.AllNodes).OfType<YamlMappingNode>()
+                .Where(static node => node.Children.ContainsKey("image")).Select(static node => $"{node["image"]}"));
+    }
+
+    [Fact]
+    public async Task A_pod_that_is_not_ready_does_not_block_a_drain() => Assert.Equal(
+        "AlwaysAllow", $"{(await RenderAsync("PodDisruptionBudget"))["spec"]["unhealthyPodEvictionPolicy"]}");
+
+    [Fact]
+    public async Task A_worker_has_its_own_volumes_placement_and_identity()
+    {
+        const string Worker = """
+            --set-json=workers.a={"image": "a", "tokenSecret": "a", "nodeSelector": {"gpu": "yes"}, "tolerations": [],
+              "volumes": [{"name": "files", "emptyDir": {}}], "volumeMounts": [{"name": "files", "mountPath": "/f"}],
+              "affinity": {"nodeAffinity": {}}, "podLabels": {"team": "b"}, "podAnnotations": {"note": "c"},
+              "serviceAccount": {"annotations": {"role": "d"}}}
+            """;
+        string[] options = [Worker, "--set=nodeSelector.disk=ssd,tolerations[0].key=storage"];
+        var template = (await RenderAsync("Deployment", options))["spec"]["template"];
+        var pod = (YamlMappingNode)template["spec"];
+        var node = (await RenderAsync("StatefulSet", options))["spec"]["template"]["spec"];
+
+        Assert.Equal(["gpu"], KeysOf(pod["nodeSelector"]));
+        Assert.Equal(["disk"], KeysOf(node["nodeSelector"]));
+        Assert.DoesNotContain("tolerations", KeysOf(pod));
+        Assert.Equal(["nodeAffinity"], KeysOf(pod["affinity"]));
+        Assert.Equal("files", $"{pod["volumes"][2]["name"]}");
+        Assert.Equal("/f", $"{pod["containers"][0]["volumeMounts"][2]["mountPath"]}");
+        Assert.Equal("b", $"{template["metadata"]["labels"]["team"]}");
+        Assert.Equal("c", $"{template["metadata"]["annotations"]["note"]}");
+        Assert.Equal("d", $"{(await RenderAsync("ServiceAccount", options))["metadata"]["annotations"]["role"]}");
+    }
+
+    [Fact]
+    public async Task The_log_level_changes_the_configuration_file_and_not_the_pod_template()
+    {
+        const string Debug = "--set=settings.log-level=debug";
+
+        Assert.Equal("""{"log-level":"debug"}""", $"{(await RenderConfigAsync("config", Debug))["schedd.json"]}");
+        Assert.Equal($"{await RenderAsync("StatefulSet")}", $"{await RenderAsync("StatefulSet", Debug)}");
+    }
+
+    [Fact]
     public async Task The_PrometheusRule_has_the_rules_of_alerts_yml()
     {
         var rules = Parse(await File.ReadAllTextAsync(
@@ -106,11 +187,11 @@ public sealed class HelmChartTests
     {
         var reference = new MarkdownPage("docs/reference/configuration.md").Text;
         var set = await RenderAsync("StatefulSet");
-        var members = await RenderAsync("ConfigMap");
+        var members = await RenderConfigAsync("members");
 
         Assert.All(
             ((YamlSequenceNode)set["spec"]["template"]["spec"]["containers"][0]["env"])
-                .Select(static each => each["name"]).Concat(((YamlMappingNode)members["data"]).Children.Keys),
+                .Select(static each => each["name"]).Concat(((YamlMappingNode)members).Children.Keys),
             name => Assert.Contains($"`{name}`", reference, StringComparison.Ordinal));
     }
 
@@ -121,6 +202,11 @@ public sealed class HelmChartTests
     [InlineData("workers.mail.image=mail", "tokenSecret")]
     [InlineData("settings.bootstrap=true", "bootstrap")]
     [InlineData("settings.data-dir=/other", "data-dir")]
+    [InlineData("settings.log-level=loud", "log-level")]
+    [InlineData("image.digest=latest", "digest")]
+    [InlineData("maintenance.node=release-name-sched-0,maintenance.command=verify", "maintenance.enabled")]
+    [InlineData("maintenance.enabled=true,maintenance.command=verify", "maintenance.node")]
+    [InlineData("maintenance.enabled=true,maintenance.node=release-name-sched-3,maintenance.command=verify", "sched-3")]
     public async Task An_invalid_value_is_rejected_by_name(string value, string name)
     {
         var end = await HelmAsync("template", "deploy/helm", "--set", value);
@@ -133,6 +219,12 @@ public sealed class HelmChartTests
 
     private static async Task<YamlNode> RenderAsync(string kind, params string[] options) =>
         Assert.Single(Parse(await RenderTextAsync(options)), resource => KindOf(resource) == kind);
+
+    private static IEnumerable<string> KeysOf(YamlNode mapping) =>
+        ((YamlMappingNode)mapping).Children.Keys.Select(static key => $"{key}");
+
+    private static async Task<YamlNode> RenderConfigAsync(string name, params string[] options) =>
+        (await RenderAsync("ConfigMap", [$"--show-only=templates/{name}.yaml", .. options]))["data"];
 
     private static async Task<string> RenderTextAsync(params string[] options)
     {
