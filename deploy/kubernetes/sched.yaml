@@ -13,11 +13,27 @@ metadata:
     app.kubernetes.io/component: node
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
       app.kubernetes.io/name: sched
       app.kubernetes.io/instance: "sched"
       app.kubernetes.io/component: node
+
+---
+# Source: sched/templates/config.yaml
+# The nodes reload this file, so changing the log level restarts no pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: sched-config
+  namespace: "sched"
+  labels:
+    app.kubernetes.io/name: sched
+    app.kubernetes.io/instance: "sched"
+    app.kubernetes.io/component: node
+data:
+  schedd.json: "{}"
 
 ---
 # Source: sched/templates/members.yaml
@@ -35,7 +51,7 @@ metadata:
   annotations: {argocd.argoproj.io/sync-options: PruneLast=true}
 data:
   SCHED_MEMBER: sched-0=sched-0.sched-nodes.sched.svc.cluster.local:7071:7072,sched-1=sched-1.sched-nodes.sched.svc.cluster.local:7071:7072,sched-2=sched-2.sched-nodes.sched.svc.cluster.local:7071:7072
-  SCHED_BOOTSTRAP: "true"
+  SCHED_BOOTSTRAP: "false"
 
 ---
 # Source: sched/templates/services.yaml
@@ -141,7 +157,7 @@ spec:
       containers:
         - name: schedd
           image: localhost/sched:0.1.0
-          command: [/usr/bin/schedd]
+          command: [/usr/bin/schedd, --config, /etc/sched/schedd.json]
           imagePullPolicy: IfNotPresent
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
@@ -196,6 +212,7 @@ spec:
           projected:
             defaultMode: 288 # 0440
             sources:
+              - configMap: {name: sched-config}
               - secret: {name: "sched-cluster", items: [{key: secret, path: secret}]}
               - secret: {name: "sched-bootstrap-token", items: [{key: token, path: token}]}
         - {name: tmp, emptyDir: {sizeLimit: 64Mi}}

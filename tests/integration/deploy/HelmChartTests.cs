@@ -27,7 +27,7 @@ public sealed class HelmChartTests
     [InlineData("--set=replicas=3")]
     [InlineData("--set=restore.file=a.backup")]
     [InlineData(Everything)]
-    [InlineData(ForceQuorum)]
+    [InlineData("--set=maintenance.enabled=true,maintenance.node=test-release-sched-0,maintenance.command=verify")]
     public async Task The_chart_passes_helm_lint(string values)
     {
         var end = await HelmAsync("lint", "--strict", "deploy/helm", values);
