@@ -118,7 +118,7 @@ internal static class SettingKeys
 
     /// <summary>
     /// Use it for the name or address of a load balancer or a Kubernetes Service. In the file the value is a list; in
-    /// the environment variable, separate names with commas.
+    /// the environment variable, separate names with commas. With this setting, a node also uses TLS on loopback.
     /// </summary>
     public const string TlsSan = "tls-san";
 

@@ -32,8 +32,8 @@ internal sealed class SettingsValidator(RawSettings raw)
         var access = new AccessSettingsValidator(raw);
         var nodeKeys = NodeKeys(members.Count);
         var makesCertificate = raw.Get(SettingKeys.TlsCert) is null && raw.Get(SettingKeys.TlsKey) is null
-            && nodeKeys.Secret is not null && api != Nowhere && !IPAddress.IsLoopback(api.Address)
-            && !raw.IsOn(SettingKeys.InsecureListen);
+            && nodeKeys.Secret is not null && api != Nowhere && !raw.IsOn(SettingKeys.InsecureListen)
+            && (!IPAddress.IsLoopback(api.Address) || raw.GetAll(SettingKeys.TlsSan).Count > 0);
         var settings = new NodeSettings
         {
             Name = name,

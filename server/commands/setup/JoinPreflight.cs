@@ -66,8 +66,8 @@ internal static class JoinPreflight
     private static string WhyNot(RpcException error, IPEndPoint peer) =>
         HasOtherSecret(error)
             ? $"The cluster at {peer.Address} has a different secret. It is in that node's --secret-file, usually "
-                + "/etc/sched/secret."
+                + $"/etc/sched/secret. If the secret is right, check that {peer.Port} is that node's peer port."
         : error.Trailers.Count > 0 ? error.Status.Detail
         : $"No node is reachable at {peer}. Check the address, and that 'schedd setup' has run there. Firewalls must "
-            + "allow ports 7070 to 7072.";
+            + "allow the API, Raft and peer ports, by default 7070 to 7072.";
 }

@@ -17,6 +17,13 @@ internal static class RejoinSetup
     private static readonly JsonDocumentOptions Lenient =
         new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
 
+    /// <summary>Replaces the peer port with that of the node's own member entry, if the settings have one.</summary>
+    public static SetupOptions WithConfiguredPeerPort(SetupOptions options) =>
+        Read(options.Config)[SettingKeys.Member] is JsonValue own
+        && SetupPorts.Parse($"{own}".Split(':')[^1]) is { } port
+            ? options with { Ports = options.Ports with { Peer = port } }
+            : options;
+
     /// <summary>Points the node at a member, and returns the text to print.</summary>
     /// <exception cref="InvalidDataException">The node cannot join. Nothing was changed.</exception>
     public static async Task<string> RunAsync(SetupOptions options, IPEndPoint member, bool isService)
@@ -33,7 +40,7 @@ internal static class RejoinSetup
         var secrets = new NodeKeyFiles { Secret = TextOf(SettingKeys.SecretFile) }.ReadSecrets();
         await JoinPreflight.CheckAsync(member, name, secrets);
         settings.Remove(SettingKeys.Bootstrap);
-        settings[SettingKeys.Join] = SetupSettingsWriter.PeerOf(options.Join!);
+        settings[SettingKeys.Join] = options.JoinPeer;
 
         // Write in place, so that the file keeps its owner and permissions.
         await File.WriteAllTextAsync(options.Config, settings.ToJsonString(Readable) + "\n");

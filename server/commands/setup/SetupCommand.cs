@@ -31,12 +31,14 @@ internal static class SetupCommand
     {
         var command = new Command(Name, Description)
         {
-            Arguments.NewOption("join", "ADDRESS", "Adds this machine to the cluster of the node at this address."),
+            Arguments.NewOption("join", "ADDRESS[:PORT]", "Adds this machine to the cluster of the node at this "
+                + "address. PORT is that node's peer port; by default, the same as this node's."),
             Arguments.NewOption("name", "NAME", "This node's name. Default: the host name."),
             Arguments.NewOption("address", "ADDRESS", "The IP address at which other machines reach this machine."),
             Arguments.NewOption("config", "FILE", $"The settings file to write. Default {SetupOptions.UsualConfig}."),
             Arguments.NewOption("data-dir", "DIR", $"This node's data directory. Default {SetupOptions.UsualData}."),
         };
+        Array.ForEach(SetupPorts.NewOptions(), command.Add);
         command.SetAction((parsed, _) => RunAsync(parsed, terminal));
         return command;
     }
@@ -81,7 +83,8 @@ internal static class SetupCommand
             await ServiceUnit.CheckAsync();
         }
 
-        var member = options.Join is { } join ? FindMember(join) : null;
+        options = isConfigured ? RejoinSetup.WithConfiguredPeerPort(options) : options;
+        var member = options.JoinPeer is { } join ? FindMember(join) : null;
         if (isConfigured)
         {
             await terminal.Output.WriteLineAsync(await RejoinSetup.RunAsync(options, member!, isService));
@@ -110,10 +113,10 @@ internal static class SetupCommand
         await terminal.Output.WriteLineAsync(SetupText.Of(options, address, isService));
     }
 
-    private static IPEndPoint FindMember(string host) =>
-        MemberAddress.TryParseEndPoint(SetupSettingsWriter.PeerOf(host), out var found)
+    private static IPEndPoint FindMember(string peer) =>
+        MemberAddress.TryParseEndPoint(peer, out var found)
             ? found
-            : throw new InvalidDataException($"--join: the host '{host}' cannot be resolved. Use its IP address.");
+            : throw new InvalidDataException($"--join: the host of '{peer}' cannot be resolved. Use its IP address.");
 
     // Stores the cluster secret. Reuses an existing file, from an interrupted setup or copied by the user.
     private static async Task KeepSecretAsync(SetupOptions options, IPEndPoint? member, Terminal terminal)

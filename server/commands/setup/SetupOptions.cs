@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
 using Sched.Raft;
+using Sched.Server.Settings;
 
 namespace Sched.Server.Commands;
 
@@ -12,8 +13,13 @@ internal sealed record SetupOptions
 
     public const string UsualData = "/var/lib/sched";
 
-    /// <summary>The address of a node whose cluster this one joins; null for a new cluster.</summary>
+    /// <summary>The address of a node whose cluster this one joins, as given; null for a new cluster.</summary>
     public string? Join { get; private init; }
+
+    /// <summary>The peer address of that node. Unless it was given, its port is this node's peer port.</summary>
+    public string? JoinPeer => Join is null || !IsHost(Join) ? Join : SetupSettingsWriter.At(Join, Ports.Peer);
+
+    public required SetupPorts Ports { get; init; }
 
     public required string Name { get; init; }
 
@@ -36,6 +42,7 @@ internal sealed record SetupOptions
         var options = new SetupOptions
         {
             Join = Arguments.ValueOf(parsed, "join"),
+            Ports = SetupPorts.Read(parsed),
             Name = Arguments.ValueOf(parsed, "name") ?? Environment.MachineName,
             Address = Arguments.ValueOf(parsed, "address"),
             Config = Path.GetFullPath(Arguments.ValueOf(parsed, "config") ?? UsualConfig),
@@ -44,6 +51,10 @@ internal sealed record SetupOptions
         options.Check();
         return options;
     }
+
+    // CheckHostName also accepts an IPv6 address in brackets with a port.
+    private static bool IsHost(string text) =>
+        Uri.CheckHostName(text) != UriHostNameType.Unknown && !text.Contains("]:", StringComparison.Ordinal);
 
     private void Check()
     {
@@ -54,10 +65,10 @@ internal sealed record SetupOptions
                 + $"{ClusterMember.NameCharsMax} characters. Choose another one: --name NAME.");
         }
 
-        if (Join is not null && Uri.CheckHostName(Join) == UriHostNameType.Unknown)
+        if (Join is not null && !IsHost(Join) && !MemberAddress.IsHostAndPort(Join))
         {
             throw new InvalidDataException(
-                $"--join: '{Join}' is not a host name or IP address. Specify it without a port, such as 10.0.0.1.");
+                $"--join: '{Join}' is not HOST or HOST:PEER-PORT, such as 10.0.0.1 or 10.0.0.1:7072.");
         }
 
         if (Address is not null && !IPAddress.TryParse(Address, out _))

@@ -11,33 +11,35 @@ namespace Sched.Server.Commands;
 /// </summary>
 internal static class SetupSettingsWriter
 {
-    private const int ApiPort = 7070;
-    private const int RaftPort = 7071;
-    private const int PeerPort = 7072;
-
     private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true };
-
-    /// <summary>Returns the peer address of the node on the given host, assuming the default peer port.</summary>
-    public static string PeerOf(string host) => At(host, PeerPort);
 
     public static string Of(SetupOptions options, IPAddress address)
     {
+        var ports = options.Ports;
         var settings = new JsonObject
         {
             [SettingKeys.Name] = options.Name,
             [SettingKeys.Data] = options.Data,
-            [SettingKeys.Api] = At($"{address}", ApiPort),
-            [SettingKeys.Member] = $"{options.Name}={At($"{address}", RaftPort)}:{PeerPort}",
+            [SettingKeys.Api] = At($"{address}", ports.Api),
+            [SettingKeys.Member] = $"{options.Name}={At($"{address}", ports.Raft)}:{ports.Peer}",
             [SettingKeys.SecretFile] = options.SecretFile,
         };
-        if (options.Join is { } join)
+
+        // A node starts without this listener if the default port is in use, but not if a configured port is.
+        if (ports.Http != SetupPorts.Usual.Http)
         {
-            settings[SettingKeys.Join] = PeerOf(join);
+            settings[SettingKeys.Http] = At($"{IPAddress.Loopback}", ports.Http);
+        }
+
+        if (options.JoinPeer is { } join)
+        {
+            settings[SettingKeys.Join] = join;
         }
 
         return settings.ToJsonString(Readable) + "\n";
     }
 
-    private static string At(string host, int port) =>
+    /// <summary>Returns HOST:PORT, with an IPv6 address in brackets.</summary>
+    public static string At(string host, int port) =>
         IPAddress.TryParse(host, out var address) ? $"{new IPEndPoint(address, port)}" : $"{host}:{port}";
 }

@@ -203,6 +203,10 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public void A_certificate_name_enables_TLS_on_loopback() =>
+        Assert.True(Check([.. Good, "--tls-san", "sched.example.org"], out _)!.MakesCertificate);
+
+    [Fact]
     public void The_listen_address_may_differ_from_the_member_address()
     {
         string[] elsewhere = [.. Good, "--raft", "0.0.0.0:7071", "--secret-file", "/nowhere"];

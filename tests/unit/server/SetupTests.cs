@@ -29,6 +29,9 @@ public sealed class SetupTests : IDisposable
     [InlineData("10.0.0.1", "10.0.0.1:7072")]
     [InlineData("fd00::1", "[fd00::1]:7072")]
     [InlineData("n1.example.org", "n1.example.org:7072")]
+    [InlineData("10.0.0.1:8072", "10.0.0.1:8072")]
+    [InlineData("[fd00::1]:8072", "[fd00::1]:8072")]
+    [InlineData("n1.example.org:8072", "n1.example.org:8072")]
     public async Task The_settings_are_complete_and_encrypt_everything(string? member, string? asked)
     {
         Assert.Equal(0, (await RunAsync([.. Files, "--address", "127.0.0.1"])).Code);
@@ -52,6 +55,32 @@ public sealed class SetupTests : IDisposable
         Assert.Equal(("10.0.0.7:7071", "10.0.0.7:7072"), ($"{settings.Own.Raft}", $"{settings.Own.Peer}"));
         Assert.True(settings is { MakesCertificate: true, NeedsTokens: true, NodeKeys.AreNamed: true });
         Assert.Equal((false, asked), (settings.Bootstrap, settings.Join));
+    }
+
+    [Fact]
+    public async Task The_port_options_set_the_listeners_and_the_default_port_of_a_join()
+    {
+        string[] ports = ["--api-port", "8070", "--raft-port", "8071", "--peer-port", "8072", "--http-port", "8073"];
+
+        var (code, output, _) = await RunAsync([.. Files, "--address", "127.0.0.1", .. ports]);
+
+        Assert.Equal(0, code);
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(Path.Combine(_directory, "etc", "secret"), UnixFileMode.UserRead);
+        }
+
+        MessageAssert.Mentions(output, $"--join 127.0.0.1 {string.Join(' ', ports)}");
+        var settings = new SettingsValidator(ScheddArguments.Read(["--config", Config], new Hashtable()));
+        Assert.Equal((8070, 8071, 8072, 8073), PortsOf(settings.Check()!));
+        string[] join = ["setup", .. Files, "--join", "10.0.0.1"];
+        Assert.Equal("10.0.0.1:8072", SetupOptions.Read(ScheddArguments.Parse([.. join, .. ports])).JoinPeer);
+        Assert.Equal(
+            "10.0.0.1:8072",
+            RejoinSetup.WithConfiguredPeerPort(SetupOptions.Read(ScheddArguments.Parse(join))).JoinPeer);
+
+        static (int, int, int, int) PortsOf(NodeSettings node) =>
+            (node.Api.Port, node.Raft.Port, node.Peer.Port, node.Http.Port);
     }
 
     [Fact]
@@ -88,6 +117,8 @@ public sealed class SetupTests : IDisposable
     [InlineData("--name n/1", "--name|NAME")]
     [InlineData("--address here", "IP")]
     [InlineData("--port 1", "'--port'")]
+    [InlineData("--api-port 65536", "--api-port|65536|65535")]
+    [InlineData("--api-port 7072", "--api-port|--peer-port|7072")]
     [InlineData($"--join 10.0.0.1 {Secret}", "")]
     [InlineData($"--join {Secret}", "")]
     public async Task Invalid_options_are_explained(string line, string data)
