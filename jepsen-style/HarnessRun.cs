@@ -23,6 +23,8 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
 
     public Arguments Options => options;
 
+    public string Schedd => schedd;
+
     public string Directory => directory;
 
     /// <summary>Whether printed results include the build that was measured.</summary>
@@ -61,14 +63,6 @@ internal sealed class HarnessRun(string schedd, string directory, Arguments opti
     /// <summary>Starts three nodes.</summary>
     public Task<LocalCluster> StartThreeAsync(CancellationToken cancellation) =>
         StartAsync(new LocalCluster(schedd, directory), cancellation);
-
-    /// <summary>Configures each of three nodes with the given action, and starts them.</summary>
-    public Task<LocalCluster> StartThreeAsync(Action<LocalNode> prepare, CancellationToken cancellation)
-    {
-        var cluster = new LocalCluster(schedd, directory);
-        cluster.Nodes.ToList().ForEach(prepare);
-        return StartAsync(cluster, cancellation);
-    }
 
     /// <summary>Configures each of three nodes with the given action, but starts only the first node.</summary>
     public async Task<LocalCluster> StartFirstAsync(Action<LocalNode> prepare, CancellationToken cancellation)

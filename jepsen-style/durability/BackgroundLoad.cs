@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
-using Sched.JepsenStyle.Cluster;
 using Sched.Sdk;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
 /// <summary>
 /// Submits jobs, runs half of them, and records all acknowledgements. At the end of a round every acknowledged job must
-/// exist, and none may have started early or rerun after succeeding.
+/// exist, and none may have started early or rerun after succeeding. It also starts the cluster's black-box workload,
+/// which is more varied but too slow to fill the log.
 /// </summary>
 internal sealed class BackgroundLoad : IJobObserver, IAsyncDisposable
 {
@@ -34,14 +35,13 @@ internal sealed class BackgroundLoad : IJobObserver, IAsyncDisposable
     /// <param name="cluster">The target cluster.</param>
     /// <param name="name">The job ID prefix.</param>
     /// <param name="submitters">How many tasks submit single jobs.</param>
-    public BackgroundLoad(LocalCluster cluster, string name, int submitters = 4)
+    public BackgroundLoad(ProductionCluster cluster, string name, int submitters = 4)
     {
         _name = name;
-        _client = new SchedClient(new SchedClientOptions { Endpoints = cluster.Endpoints, Timeout = Timeout });
+        _client = new SchedClient(cluster.ClientOptions(cluster.Tokens.Load) with { Timeout = Timeout });
         var worker = new JobWorker(
-            new JobWorkerOptions
+            cluster.WorkerOptions(cluster.Tokens.Load) with
             {
-                Endpoints = cluster.Endpoints,
                 Queues = [Queue],
                 Slots = 16,
                 Prefetch = 16,
@@ -50,7 +50,10 @@ internal sealed class BackgroundLoad : IJobObserver, IAsyncDisposable
             },
             static (_, _) => ValueTask.FromResult(JobResult.Success()));
         _running = Task.WhenAll(
-            Enumerable.Range(0, submitters).Select(SubmitAsync).Append(worker.RunAsync(_stopping.Token)));
+        [
+            cluster.StartWorkloadAsync(), worker.RunAsync(_stopping.Token),
+            .. Enumerable.Range(0, submitters).Select(SubmitAsync),
+        ]);
     }
 
     public int Submitted => _submitted.Count;

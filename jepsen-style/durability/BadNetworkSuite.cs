@@ -1,6 +1,6 @@
 using System.Net;
-using Sched.JepsenStyle.Cluster;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -16,7 +16,11 @@ internal sealed class BadNetworkSuite(string schedd)
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string directory)
     {
-        using var cluster = new LocalCluster(schedd, directory) { Settings = Settings.OftenCheckpoints };
+        using var cluster = new ProductionCluster(schedd, directory)
+        {
+            Seed = seed,
+            Settings = Settings.OftenCheckpoints,
+        };
         var relays = cluster.Nodes.SelectMany(BehindRelays).ToArray();
         try
         {
@@ -38,7 +42,7 @@ internal sealed class BadNetworkSuite(string schedd)
     }
 
     private static async Task<string> SpoilAsync(
-        int fault, LocalCluster cluster, Relay[] relays, BackgroundLoad traffic)
+        int fault, ProductionCluster cluster, Relay[] relays, BackgroundLoad traffic)
     {
         switch (fault)
         {
@@ -57,13 +61,13 @@ internal sealed class BadNetworkSuite(string schedd)
                 var leader = await cluster.FindLeaderAsync(CancellationToken.None);
                 await leader.KillAsync();
                 await traffic.ReachAsync(100, 20, CancellationToken.None);
-                cluster.Restart(leader);
+                leader.Start();
                 return $"{leader.Name} killed with entries in flight";
         }
     }
 
     // Puts relays in front of a node, so that the other members connect through them.
-    private static Relay[] BehindRelays(LocalNode node)
+    private static Relay[] BehindRelays(ProductionNode node)
     {
         node.MemberHost = "127.0.0.2";
         return

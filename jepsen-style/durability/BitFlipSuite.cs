@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Sched.JepsenStyle.Cluster;
 using Sched.Sdk;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -19,11 +19,21 @@ internal sealed class BitFlipSuite(string schedd)
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string directory)
     {
-        using var cluster = new LocalCluster(schedd, directory, nodes: 1) { Settings = Settings.OftenCheckpoints };
+        using var cluster = new ProductionCluster(schedd, directory, nodes: 1)
+        {
+            Seed = seed,
+            Settings = Settings.OftenCheckpoints,
+        };
         var node = await cluster.StartAsync(CancellationToken.None);
         await using var traffic = new BackgroundLoad(cluster, Kind);
         await traffic.ReachAsync(Submits, Successes, CancellationToken.None);
-        await traffic.StopAsync();
+        var intact = await ConvergenceCheck.CheckAsync(Kind, seed, "intact", cluster, traffic, CancellationToken.None);
+        if (intact.End != RoundResult.Held)
+        {
+            yield return intact;
+            yield break;
+        }
+
         await node.KillAsync();
         var whole = node.Directory + ".whole";
         Directory.Move(node.Directory, whole);
@@ -35,7 +45,8 @@ internal sealed class BitFlipSuite(string schedd)
         }
     }
 
-    private async Task<Round> DamageAsync(LocalCluster cluster, LocalNode node, BackgroundLoad traffic, int seed)
+    private async Task<Round> DamageAsync(
+        ProductionCluster cluster, ProductionNode node, BackgroundLoad traffic, int seed)
     {
         var what = Damage(node.Directory, new Random(seed));
         var (code, text) = await VerifyAsync(node.Directory);
@@ -45,7 +56,7 @@ internal sealed class BitFlipSuite(string schedd)
         }
 
         File.Delete(node.LogFile);
-        cluster.Restart(node);
+        node.Start();
         if (!await LeadsAsync(cluster, node))
         {
             await node.KillAsync();
@@ -57,11 +68,12 @@ internal sealed class BitFlipSuite(string schedd)
 
         using var client = cluster.NewClient();
         var lost = await traffic.FindWrongAsync(client, CancellationToken.None);
+        string[] wrong = [.. lost.Take(1), .. await cluster.CheckAsync(CancellationToken.None)];
         await node.KillAsync();
-        return lost.Count == 0
+        return wrong.Length == 0
             ? Of(RoundResult.Held, $"{what}: no data lost")
             : Of(RoundResult.Failed,
-                $"{what}: the corruption went undetected, and {lost[0]}") with
+                $"{what}: the corruption went undetected, and {wrong[0]}") with
             { Lost = lost.Count };
 
         Round Of(RoundResult end, string text) =>
@@ -115,7 +127,7 @@ internal sealed class BitFlipSuite(string schedd)
         return (verify.ExitCode, text.Split('\n')[0]);
     }
 
-    private static async Task<bool> LeadsAsync(LocalCluster cluster, LocalNode node)
+    private static async Task<bool> LeadsAsync(ProductionCluster cluster, ProductionNode node)
     {
         using var client = cluster.NewClient();
         var start = TimeProvider.System.GetTimestamp();

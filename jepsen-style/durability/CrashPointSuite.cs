@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
-using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Durability.Shim;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -17,12 +17,13 @@ internal sealed class CrashPointSuite(string schedd)
     private const string Killed = "killed";
     private const string Powerless = "without power";
     private const string FirstStart = "first start";
+    private const string Bootstrap = "bootstrap";
     private const string Work = "work";
     private const string Force = "force-quorum";
+    private const string AcceptLoss = "--accept-loss";
     private const string Restore = "restore";
     private const int RetiredCode = 71;
     private const string Name = "n1";
-    private const int ConcurrentStarts = 2;
     private const int ConcurrentReaders = 16;
     private const int PayloadBytes = 60_000;
 
@@ -44,19 +45,28 @@ internal sealed class CrashPointSuite(string schedd)
             yield break;
         }
 
-        await PlayAsync(library, directory, cancellation);
-        foreach (var some in Choose(seed, rounds).Chunk(ConcurrentStarts))
+        using var first = new ProductionNode(schedd, Name, Path.Combine(directory, "first"));
+        using var cluster = new ProductionCluster(schedd, directory, nodes: 1)
         {
-            foreach (var round in await Task.WhenAll(some.Select(state => StartAsync(seed, state, cancellation))))
-            {
-                yield return round;
-            }
+            Seed = seed,
+            Timeout = Timeout,
+            Settings = [.. Settings.OftenCheckpoints, "--checkpoint-entries", "10"],
+        };
+        first.Settings = cluster.Nodes[0].Settings;
+        await PlayFirstStartsAsync(library, first, cancellation);
+        await PlayAsync(library, cluster, cancellation);
+        foreach (var state in Choose(seed, rounds))
+        {
+            var node = state.Act is FirstStart or Bootstrap ? first : cluster.Nodes[0];
+            var fault = await FaultOfAsync(state, node, cluster, cancellation);
+            await node.KillAsync();
+            yield return RoundOf(seed, state, fault);
         }
     }
 
-    private async Task<Round> StartAsync(int seed, StepState state, CancellationToken cancellation)
+    private static Round RoundOf(int seed, StepState state, string? fault)
     {
-        var (fault, what) = (await FaultOfAsync(state, cancellation), $"{state.Act}, {state.End} after {state.Step}");
+        var what = $"{state.Act}, {state.End} after {state.Step}";
         if (fault is not null)
         {
             return new Round(Kind, seed, RoundResult.Failed, $"{what}, in {state.Directory}: {fault}");
@@ -75,28 +85,40 @@ internal sealed class CrashPointSuite(string schedd)
         return _states.OrderByDescending(last.Contains).ThenBy(_ => random.Next()).Take(rounds);
     }
 
-    private async Task PlayAsync(string library, string directory, CancellationToken cancellation)
+    // A first start precedes the fixture's tokens and objects, so it has its own node.
+    private async Task PlayFirstStartsAsync(string library, ProductionNode node, CancellationToken cancellation)
     {
-        using var cluster = new LocalCluster(schedd, directory, nodes: 1)
+        await node.SetUpAsync();
+        foreach (var act in (string[])[FirstStart, Bootstrap])
         {
-            Settings = [.. Settings.OftenCheckpoints, "--checkpoint-entries", "10"],
-        };
-        var node = cluster.Nodes[0];
-        using var client = cluster.NewClient();
-        await WatchAsync(FirstStart, library, node, async () =>
-        {
-            await cluster.StartAsync(cancellation);
-            await SubmitAsync(client, 1, cancellation);
-            await node.StopAsync();
-        });
+            await WatchAsync(act, library, node, async () =>
+            {
+                await StartAsync(node, act);
+                using var client = node.NewSocketClient();
+                await SubmitAsync(client, 1, cancellation);
+                await node.StopAsync();
+            });
+            await node.LoseDiskAsync();
+            _acknowledged.Clear();
+        }
+    }
 
-        cluster.Restart(node);
+    private async Task PlayAsync(string library, ProductionCluster cluster, CancellationToken cancellation)
+    {
+        var node = await cluster.StartAsync(cancellation);
+        await cluster.StartWorkloadAsync();
+        if (await cluster.CheckAsync(cancellation) is [var finding, ..])
+        {
+            throw new InvalidOperationException($"Before the first crash: {finding}");
+        }
+
+        using var client = cluster.NewClient();
         await SubmitAsync(client, JobsBefore, cancellation);
         await node.StopAsync();
         var log = LogFilesOf(node);
         await WatchAsync(Work, library, node, async () =>
         {
-            cluster.Restart(node);
+            node.Start();
             while (LogFilesOf(node).Intersect(log).Any())
             {
                 await SubmitAsync(client, 1, cancellation);
@@ -105,28 +127,32 @@ internal sealed class CrashPointSuite(string schedd)
             await node.StopAsync();
         });
 
-        node.Environment = [];
-        cluster.Restart(node);
-        var backup = Path.Combine(directory, "backup");
-        await using (var output = File.Create(backup))
-        {
-            await client.Admin.BackupAsync(output, cancellation);
-        }
-
+        node.Start();
+        var backup = await cluster.BackUpAsync(cancellation);
         await node.StopAsync();
-        await WatchAsync(Force, library, node, () => CommandAsync(node, ForceOf(node)));
-        var empty = Directory.CreateDirectory(Path.Combine(directory, Restore)).FullName;
-        using var restored = new LocalNode(Name, empty);
-        await WatchAsync(Restore, library, restored, () => CommandAsync(
-            restored, ["restore", backup, "--data-dir", restored.Directory]));
+        await WatchAsync(Force, library, node, () => node.ScheddAsync(Force, AcceptLoss));
+        await node.LoseDiskAsync();
+        await WatchAsync(Restore, library, node, () => node.ScheddAsync(Restore, backup));
     }
 
-    private static string[] ForceOf(LocalNode node) => [Force, "--data-dir", node.Directory, "--accept-loss"];
+    // Returns when the node is the leader.
+    private static async Task StartAsync(ProductionNode node, string act)
+    {
+        node.Configure("bootstrap", act == Bootstrap);
+        File.Delete(node.LogFile);
+        node.Start();
+        await Eventually.HoldsAsync(
+            () => node.HasExited || (File.Exists(node.LogFile) && node.HasLogged(LogEvent.Leading)), Timeout);
+        if (node.HasExited)
+        {
+            throw new InvalidOperationException($"The node exited with code {node.ExitCode}: {node.LastLines(5)}");
+        }
+    }
 
-    private static string[] LogFilesOf(LocalNode node) =>
+    private static string[] LogFilesOf(ProductionNode node) =>
         Directory.GetFiles(Path.Combine(node.Directory, "wal"), "*.log");
 
-    private async Task WatchAsync(string act, string library, LocalNode node, Func<Task> play)
+    private async Task WatchAsync(string act, string library, ProductionNode node, Func<Task> play)
     {
         var copies = Path.Combine(Path.GetDirectoryName(library)!, act.Replace(' ', '-') + "-ends");
         var synced = new SyncedDirectory(node.Directory, Path.Combine(copies, "synced"));
@@ -149,6 +175,7 @@ internal sealed class CrashPointSuite(string schedd)
         ShimLibrary.Preload(library, node, $"SHIM_STOPS={socket}");
         await play();
         await stops.EndAsync();
+        node.Environment = [];
     }
 
     private void Keep(string act, string end, string[] step, string copies, Action<string> copy)
@@ -182,46 +209,36 @@ internal sealed class CrashPointSuite(string schedd)
         }
     }
 
-    private async Task CommandAsync(LocalNode node, string[] words)
-    {
-        using var command = RunningProgram.WithLog(
-            node.LogFile, "/usr/bin/env", [.. node.Environment, schedd, .. words]);
-        await command.ExitAsync(CancellationToken.None);
-        if (command.ExitCode != 0)
-        {
-            throw new InvalidOperationException($"schedd {words[0]} failed: {node.LastLines(1)}");
-        }
-    }
-
     /// <summary>
     /// Starts a node from the files of a crash state and checks its jobs. Returns an error message, or null if the
     /// check passes.
     /// </summary>
-    private async Task<string?> FaultOfAsync(StepState state, CancellationToken cancellation)
+    private async Task<string?> FaultOfAsync(
+        StepState state, ProductionNode node, ProductionCluster cluster, CancellationToken cancellation)
     {
-        using var cluster = new LocalCluster(schedd, state.Directory, nodes: 1) { Timeout = Timeout };
-        var node = cluster.Nodes[0];
-        if (state.Act == Restore && !File.Exists(Path.Combine(node.Directory, "node.json")))
+        var files = Path.Combine(state.Directory, Name);
+        if (state.Act == Restore && !File.Exists(Path.Combine(files, "node.json")))
         {
             // The restore crashed before creating a valid data directory, so there is nothing to check.
             return null;
         }
 
+        await node.LoseDiskAsync();
+        DirectoryCopy.Of(files, node.Directory);
         try
         {
             if (state.Act == Force)
             {
-                await CommandAsync(node, ForceOf(node));
+                await node.ScheddAsync(Force, AcceptLoss);
             }
 
-            node.Start(schedd, cluster.Nodes, bootstrap: state.Act == FirstStart);
-            await cluster.FindLeaderAsync(cancellation);
-            using var client = cluster.NewClient();
+            await StartAsync(node, state.Act);
+            using var client = node.NewSocketClient();
             await Parallel.ForEachAsync(
                 _acknowledged.Take(state.Acknowledged),
                 new ParallelOptions { MaxDegreeOfParallelism = ConcurrentReaders, CancellationToken = cancellation },
                 async (id, stop) => await client.GetAsync(id, stop));
-            return null;
+            return node == cluster.Nodes[0] ? (await cluster.CheckAsync(cancellation)).FirstOrDefault() : null;
         }
         catch (InvalidOperationException) when (state.Act == Restore && node.HasExited && node.ExitCode == RetiredCode)
         {

@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -22,7 +22,11 @@ internal sealed class CrashSuite(string schedd)
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string directory)
     {
-        using var cluster = new LocalCluster(schedd, directory) { Settings = Settings.OftenCheckpoints };
+        using var cluster = new ProductionCluster(schedd, directory)
+        {
+            Seed = seed,
+            Settings = Settings.OftenCheckpoints,
+        };
         await cluster.StartAsync(CancellationToken.None);
         for (var i = 0; i < rounds; i++)
         {
@@ -34,7 +38,7 @@ internal sealed class CrashSuite(string schedd)
     }
 
     private static async Task<Round> RunOneAsync(
-        LocalCluster cluster, int seed, string what, string step, Random random)
+        ProductionCluster cluster, int seed, string what, string step, Random random)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}");
         await traffic.ReachAsync(100, 30, CancellationToken.None);
@@ -44,11 +48,11 @@ internal sealed class CrashSuite(string schedd)
         var place = what switch
         {
             "checkpoint" => await KillAsync(victim, step, static () => Task.CompletedTask),
-            "installation" => await KillInstallingAsync(cluster, traffic, victim, step),
+            "installation" => await KillInstallingAsync(traffic, victim, step),
             _ => await KillJoiningAsync(cluster, victim, step),
         };
         await victim.KillAsync();
-        cluster.Restart(victim);
+        victim.Start();
         if (what == "joining")
         {
             // If the node was killed before it had stored its membership, it must be added again.
@@ -63,7 +67,7 @@ internal sealed class CrashSuite(string schedd)
         return round.End == RoundResult.Held && place is null ? round with { End = RoundResult.Inconclusive } : round;
     }
 
-    private static async Task<string?> KillAsync(LocalNode victim, string step, Func<Task> begin)
+    private static async Task<string?> KillAsync(ProductionNode victim, string step, Func<Task> begin)
     {
         using var monitor = new StepMonitor(victim, step);
         await begin();
@@ -72,30 +76,27 @@ internal sealed class CrashSuite(string schedd)
 
     // Kills a node while it installs a checkpoint. To make it need one, the node is first kept down until the other
     // nodes have compacted their logs.
-    private static async Task<string?> KillInstallingAsync(
-        LocalCluster cluster, BackgroundLoad traffic, LocalNode victim, string step)
+    private static async Task<string?> KillInstallingAsync(BackgroundLoad traffic, ProductionNode victim, string step)
     {
         await victim.KillAsync();
         await traffic.ReachAsync(1_500, 0, CancellationToken.None);
         return await KillAsync(victim, step, () =>
         {
-            cluster.Restart(victim);
+            victim.Start();
             return Task.CompletedTask;
         });
     }
 
-    private static async Task<string?> KillJoiningAsync(LocalCluster cluster, LocalNode victim, string step)
+    private static async Task<string?> KillJoiningAsync(ProductionCluster cluster, ProductionNode victim, string step)
     {
-        await victim.KillAsync();
-        Directory.Delete(victim.Directory, recursive: true);
-        Directory.CreateDirectory(victim.Directory);
+        await victim.LoseDiskAsync();
         using var client = cluster.NewClient();
         await client.RemoveMemberAsync(victim.Name);
         using var stop = new CancellationTokenSource();
         var adding = Task.CompletedTask;
         var place = await KillAsync(victim, step, () =>
         {
-            cluster.Restart(victim);
+            victim.Start();
             adding = client.AddMemberAsync(victim.Name, $"{victim.Raft}", $"{victim.Peer}", stop.Token);
             return Task.CompletedTask;
         });

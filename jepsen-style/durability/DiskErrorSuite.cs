@@ -1,7 +1,7 @@
-using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Durability.Shim;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -35,7 +35,11 @@ internal sealed class DiskErrorSuite(string schedd)
             yield break;
         }
 
-        using var cluster = new LocalCluster(schedd, directory) { Settings = Settings.OftenCheckpoints };
+        using var cluster = new ProductionCluster(schedd, directory)
+        {
+            Seed = seed,
+            Settings = Settings.OftenCheckpoints,
+        };
         var shims = cluster.Nodes.ToDictionary(static node => node, node => new DiskShim(library, node));
         try
         {
@@ -55,7 +59,7 @@ internal sealed class DiskErrorSuite(string schedd)
     }
 
     private static async Task<Round> RunOneAsync(
-        LocalCluster cluster, Dictionary<LocalNode, DiskShim> shims, int seed)
+        ProductionCluster cluster, Dictionary<ProductionNode, DiskShim> shims, int seed)
     {
         var plan = DiskErrorPlan.Of(seed);
         await using var traffic = new BackgroundLoad(cluster, $"e{seed}");
@@ -65,14 +69,14 @@ internal sealed class DiskErrorSuite(string schedd)
         var shim = shims[victim];
         using var client = cluster.NewClient();
 
-        await BringAboutAsync(plan, cluster, traffic, client, victim, shim);
+        await BringAboutAsync(plan, traffic, client, victim, shim);
         var hasStruck = await Eventually.HoldsAsync(() => shim.HasStruck, Timeout);
         var how = hasStruck ? await WatchAsync(client, victim, shim) : $"nothing touched '{plan.Place}'";
         var isWell = victim.HasExited ? HasSaidWhy(victim, plan)
             : !hasStruck || (how == WentOn && plan.Fault != DiskFault.SyncFails);
         shim.Disarm();
         await StopAsync(victim);
-        cluster.Restart(victim);
+        victim.Start();
         await traffic.ReachAsync(100, 30, CancellationToken.None);
         var round = await ConvergenceCheck.CheckAsync(
             Kind, seed, $"{plan} on {victim.Name}{(victim == leader ? " (leader)" : "")}, first {shim.Hit}: {how}",
@@ -83,8 +87,7 @@ internal sealed class DiskErrorSuite(string schedd)
     }
 
     private static async Task BringAboutAsync(
-        DiskErrorPlan plan, LocalCluster cluster, BackgroundLoad traffic, SchedClient client, LocalNode victim,
-        DiskShim shim)
+        DiskErrorPlan plan, BackgroundLoad traffic, SchedClient client, ProductionNode victim, DiskShim shim)
     {
         if (plan.NeedsStart)
         {
@@ -96,7 +99,7 @@ internal sealed class DiskErrorSuite(string schedd)
         shim.Arm(plan.Fault, plan.Place, plan.Spared, plan.IsOnce ? 1 : int.MaxValue);
         if (plan.NeedsStart)
         {
-            cluster.Restart(victim);
+            victim.Start();
         }
         else if (plan.NeedsElection)
         {
@@ -118,7 +121,7 @@ internal sealed class DiskErrorSuite(string schedd)
 
     // Observes the node with the failing disk, then clears the fault. If the node keeps running, it must catch up with
     // the others.
-    private static async Task<string> WatchAsync(SchedClient client, LocalNode victim, DiskShim shim)
+    private static async Task<string> WatchAsync(SchedClient client, ProductionNode victim, DiskShim shim)
     {
         await Eventually.HoldsAsync(() => victim.HasExited, Watched);
         shim.Disarm();
@@ -141,7 +144,7 @@ internal sealed class DiskErrorSuite(string schedd)
             : "it neither exited nor made progress";
     }
 
-    private static bool HasSaidWhy(LocalNode victim, DiskErrorPlan plan) =>
+    private static bool HasSaidWhy(ProductionNode victim, DiskErrorPlan plan) =>
         victim.ExitCode switch
         {
             FailStopCode => MessageData.HasLine(victim.LastLines(LinesRead), "schedd:", $"{FailStopCode}"),
@@ -164,7 +167,7 @@ internal sealed class DiskErrorSuite(string schedd)
         }
     }
 
-    private static async Task StopAsync(LocalNode node)
+    private static async Task StopAsync(ProductionNode node)
     {
         if (node.HasExited)
         {

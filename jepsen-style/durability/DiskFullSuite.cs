@@ -1,13 +1,14 @@
 using System.Globalization;
-using Sched.JepsenStyle.Cluster;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
 /// <summary>
-/// Fills the disks of one, two and then all three nodes. Submits must succeed while a majority has free space. After
-/// that, the nodes must report full disks, and recover automatically once space is freed.
+/// Fills the disks of one, two and then all three nodes, to the last byte. Submits must succeed while a majority has
+/// free space. After that, the nodes must report full disks, recover automatically once space is freed, and start again
+/// from the files that they wrote meanwhile.
 /// </summary>
 /// <param name="schedd">The path of schedd.</param>
 /// <param name="imageMb">The size of each node's disk.</param>
@@ -18,10 +19,14 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
     public const string Kind = "disk full";
     public const string LargeKind = "large disk full";
 
+    // A channel of its own, because other alerts can use up a channel's hourly limit.
+    private const string Channel = "disks";
     private const int SubmitsMeanwhile = 2_000;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly List<string> _wrong = [];
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string directory)
     {
@@ -32,74 +37,76 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
         }
 
         using var disks = new DiskImages(directory, imageMb);
-        using var cluster = new LocalCluster(schedd, directory);
-        var pages = Ports.Hold(cluster.Nodes.Count);
-        foreach (var (node, page) in cluster.Nodes.Zip(pages))
+        using var cluster = new ProductionCluster(schedd, directory)
         {
-            node.Settings = ["--disk-reserve-mb", $"{reserveMb}", "--http", $"127.0.0.1:{page}"];
-        }
-
+            Seed = seed,
+            Settings = ["--disk-reserve-mb", $"{reserveMb}"],
+        };
         await cluster.StartAsync(CancellationToken.None);
         for (var i = 0; i < rounds; i++)
         {
-            yield return await RunOneAsync(
-                cluster, [.. pages.Select(static page => $"http://127.0.0.1:{page}")], seed + i);
+            yield return await RunOneAsync(cluster, seed + i);
         }
     }
 
-    /// <summary>Fills a disk, leaving this much free.</summary>
-    public static void Fill(string filler, string directory, int megabytesFree)
+    private async Task<Round> RunOneAsync(ProductionCluster cluster, int seed)
     {
-        using var file = File.Open(filler, FileMode.Append);
-        var block = new byte[1 << 20];
-        var drive = new DriveInfo(directory);
-        while (drive.AvailableFreeSpace >> 20 > megabytesFree)
-        {
-            file.Write(block);
-            file.Flush(flushToDisk: true);
-        }
-    }
-
-    private async Task<Round> RunOneAsync(LocalCluster cluster, string[] pages, int seed)
-    {
-        using var messages = new Messages();
-        using var client = new SchedClient(new SchedClientOptions
-        {
-            Endpoints = cluster.Endpoints,
-            AllowStaleReads = true,
-        });
-        await client.Alerts().PutNotificationChannelAsync(
-            new() { Channel = new V1.NotificationChannel { Name = "round", Webhook = messages.Address } });
+        _wrong.Clear();
         await using var traffic = new BackgroundLoad(cluster, $"d{seed}", submitters);
         await traffic.ReachAsync(150, 50, CancellationToken.None);
-        var wrong = new List<string>();
-        var stats = await FillOneAsync(cluster, client, traffic, wrong);
-        await FillMajorityAsync(cluster, client, traffic, messages, wrong);
-        await FillAllAsync(cluster, client, pages, messages, wrong);
-        foreach (var node in cluster.Nodes)
-        {
-            File.Delete(FillerOf(node));
-        }
+        var stats = await FillAndFreeAsync(cluster, traffic);
+        cluster.Nodes[0].Start();
+        await cluster.ConvergeAsync(CancellationToken.None);
+        await traffic.ReachAsync(200, 20, CancellationToken.None);
+        using var client = cluster.NewClient();
+        await client.Alerts().DeleteNotificationChannelAsync(new() { Name = Channel });
 
-        await traffic.ReachAsync(500, 20, CancellationToken.None);
-        var what = $"with one disk full {stats}{string.Concat(wrong.Select(static what => $"; WRONG: {what}"))}";
+        await Task.WhenAll(cluster.Nodes.Select(static node => node.KillAsync()));
+        cluster.Nodes.ToList().ForEach(static node => node.Start());
+        await cluster.FindLeaderAsync(CancellationToken.None);
+        var what = $"with one disk full {stats}{string.Concat(_wrong.Select(static what => $"; WRONG: {what}"))}";
         var round = await ConvergenceCheck.CheckAsync(Kind, seed, what, cluster, traffic, CancellationToken.None);
-        return wrong.Count == 0 ? round : round with { End = RoundResult.Failed };
+        return _wrong.Count == 0 ? round : round with { End = RoundResult.Failed };
+    }
+
+    private async Task<string> FillAndFreeAsync(ProductionCluster cluster, BackgroundLoad traffic)
+    {
+        using var receiver = new NotificationReceiver();
+        using var client = new SchedClient(cluster.ClientOptions(cluster.Tokens.Admin) with { AllowStaleReads = true });
+        await receiver.SubscribeAsync(client, Channel, "DISK_FULL", "NO_LEADER");
+        var clusterId = Guid.Parse((await client.ReadClusterAsync()).ClusterId);
+        var fillers = cluster.Nodes.ToDictionary(static node => node, static node => new DiskFiller(node.Directory));
+        try
+        {
+            var first = await cluster.FindLeaderAsync(CancellationToken.None);
+            var stats = await FillOneAsync(first.Name, fillers[first], client, traffic);
+            await FillMajorityAsync(
+                fillers[await cluster.FindLeaderAsync(CancellationToken.None)], client, traffic, receiver);
+            await FillAllAsync([.. fillers.Values], client, receiver);
+            await ReadPagesAsync(cluster, clusterId);
+            await TryToStartAsync(cluster.Nodes[0]);
+            return stats;
+        }
+        finally
+        {
+            foreach (var filler in fillers.Values)
+            {
+                await filler.DisposeAsync();
+            }
+        }
     }
 
     private async Task<string> FillOneAsync(
-        LocalCluster cluster, SchedClient client, BackgroundLoad traffic, List<string> wrong)
+        string leader, DiskFiller filler, SchedClient client, BackgroundLoad traffic)
     {
         var (begunAt, submitted) = (TimeProvider.System.GetTimestamp(), traffic.Submitted);
-        var first = await cluster.FindLeaderAsync(CancellationToken.None);
-        Fill(first, reserveMb * 3 / 4);
-        await NoteAsync(wrong, "the node is still leader", Eventually.HoldsAsync(
-            async () => (await client.ReadClusterAsync()).Leader is { Length: > 0 } next && next != first.Name,
-            Timeout));
-        Fill(first, 0);
-        await NoteAsync(wrong, "no DISK_LOW", NamesAsync(client, "DISK_LOW"));
+        filler.Leave(reserveMb * 3 / 4);
+        await NoteAsync("the node is still leader", Eventually.HoldsAsync(
+            async () => (await client.ReadClusterAsync()).Leader is { Length: > 0 } next && next != leader, Timeout));
+        filler.Exhaust();
+        await NoteAsync("no DISK_LOW", NamesAsync(client, "DISK_LOW"));
         await traffic.ReachAsync(SubmitsMeanwhile, 50, CancellationToken.None);
-        await NoteAsync(wrong, $"{traffic.Rejected} submits rejected", Task.FromResult(traffic.Rejected == 0));
+        await NoteAsync($"{traffic.Rejected} submits rejected", Task.FromResult(traffic.Rejected == 0));
         var perSecond = (traffic.Submitted - submitted) / TimeProvider.System.GetElapsedTime(begunAt).TotalSeconds;
         return string.Create(
             CultureInfo.InvariantCulture,
@@ -107,61 +114,77 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
     }
 
     private async Task FillMajorityAsync(
-        LocalCluster cluster, SchedClient client, BackgroundLoad traffic, Messages messages, List<string> wrong)
+        DiskFiller filler, SchedClient client, BackgroundLoad traffic, NotificationReceiver receiver)
     {
-        Fill(await cluster.FindLeaderAsync(CancellationToken.None), reserveMb * 3 / 4);
-        await NoteAsync(wrong, "submits succeed although a majority is out of space", Eventually.HoldsAsync(
+        filler.Leave(reserveMb * 3 / 4);
+        await NoteAsync("submits succeed although a majority is out of space", Eventually.HoldsAsync(
             () => traffic.Rejected > 0, Timeout));
-        await NoteAsync(wrong, "no DISK_FULL", NamesAsync(client, "DISK_FULL"));
-        await NoteAsync(wrong, "no notification for DISK_FULL", Eventually.HoldsAsync(
-            () => messages.HasTold("DISK_FULL"), MessageTimeout));
+        await NoteAsync("no DISK_FULL", NamesAsync(client, "DISK_FULL"));
+        await NoteAsync("no notification for DISK_FULL", Eventually.HoldsAsync(
+            () => receiver.CountOf("DISK_FULL") > 0, MessageTimeout));
     }
 
-    private static async Task FillAllAsync(
-        LocalCluster cluster, SchedClient client, string[] pages, Messages messages, List<string> wrong)
+    // Every node must notify, because each then tries to record that on its full disk.
+    private async Task FillAllAsync(DiskFiller[] fillers, SchedClient client, NotificationReceiver receiver)
     {
+        Array.ForEach(fillers, static filler => filler.Exhaust());
+        await NoteAsync("no NO_LEADER", NamesAsync(client, "NO_LEADER"));
+        await NoteAsync("no notification for NO_LEADER from every node", Eventually.HoldsAsync(
+            () => receiver.CountOf("NO_LEADER") >= fillers.Length, MessageTimeout));
+        await NoteAsync("a disk still accepts writes", Eventually.HoldsAsync(
+            () => Array.TrueForAll(fillers, static filler => filler.IsFull()), Timeout));
+    }
+
+    private async Task ReadPagesAsync(ProductionCluster cluster, Guid clusterId)
+    {
+        // The dashboard accepts an API token in place of a login.
+        using var http = new HttpClient();
+        http.DefaultRequestHeaders.Add("Cookie", $"sched-{clusterId.ToString("N")[..8]}={cluster.Tokens.Admin}");
         foreach (var node in cluster.Nodes)
         {
-            Fill(node, 0);
-        }
-
-        await NoteAsync(wrong, "no NO_LEADER", NamesAsync(client, "NO_LEADER"));
-        foreach (var page in pages)
-        {
-            await NoteAsync(wrong, "the dashboard does not show the cause", WaitForOutputAsync(new Uri(page)));
+            var page = $"http://127.0.0.1:{node.HttpPort}";
+            await NoteAsync($"the dashboard of {node.Name} does not show the cause", ShowsCauseAsync(http, page));
             await NoteAsync(
-                wrong, "the health check does not show the cause", WaitForOutputAsync(new Uri($"{page}/health/ready")));
+                $"the health check of {node.Name} does not show the cause",
+                ShowsCauseAsync(http, $"{page}/health/ready"));
         }
-
-        await NoteAsync(wrong, "no notification for NO_LEADER", Eventually.HoldsAsync(
-            () => messages.HasTold("NO_LEADER"), MessageTimeout));
     }
 
-    private static async Task NoteAsync(List<string> wrong, string what, Task<bool> isCorrect)
+    // A start on a full disk may fail with a message, but must leave files from which the node can start later.
+    private async Task TryToStartAsync(ProductionNode node)
+    {
+        await node.KillAsync();
+        var starts = StartsOf(node);
+        node.Start();
+        await Eventually.HoldsAsync(() => node.HasExited || StartsOf(node) > starts, MessageTimeout);
+        if (node.HasExited && !node.LastLines(1).StartsWith("schedd: ", StringComparison.Ordinal))
+        {
+            _wrong.Add($"{node.Name} exited with code {node.ExitCode} at a start on a full disk: {node.LastLines(5)}");
+        }
+
+        await node.KillAsync();
+
+        static int StartsOf(ProductionNode node) =>
+            LogEvent.NodeStarted.MessagesIn(File.ReadAllText(node.LogFile)).Length;
+    }
+
+    private async Task NoteAsync(string what, Task<bool> isCorrect)
     {
         if (!await isCorrect)
         {
-            wrong.Add(what);
+            _wrong.Add(what);
         }
     }
-
-    private static string FillerOf(LocalNode node) => Path.Combine(node.Directory, "filler");
-
-    private static void Fill(LocalNode node, int megabytesFree) => Fill(FillerOf(node), node.Directory, megabytesFree);
 
     private static Task<bool> NamesAsync(SchedClient client, string alert) => Eventually.HoldsAsync(
         async () => (await client.Admin.ListAlertsAsync()).Any(found => found.Kind == alert), Timeout);
 
-    private static async Task<bool> WaitForOutputAsync(Uri address)
-    {
-        using var http = new HttpClient();
-        return await Eventually.HoldsAsync(
-            async () =>
-            {
-                using var answer = await http.GetAsync(address);
-                var text = await answer.Content.ReadAsStringAsync();
-                return text.Contains("the disk is full on", StringComparison.Ordinal);
-            },
-            Timeout);
-    }
+    private static Task<bool> ShowsCauseAsync(HttpClient http, string address) => Eventually.HoldsAsync(
+        async () =>
+        {
+            using var answer = await http.GetAsync(new Uri(address));
+            var text = await answer.Content.ReadAsStringAsync();
+            return text.Contains("the disk is full on", StringComparison.Ordinal);
+        },
+        Timeout);
 }

@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -15,7 +15,11 @@ internal sealed class DiskLossSuite(string schedd)
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string directory)
     {
-        using var cluster = new LocalCluster(schedd, directory) { Settings = Settings.OftenCheckpoints };
+        using var cluster = new ProductionCluster(schedd, directory)
+        {
+            Seed = seed,
+            Settings = Settings.OftenCheckpoints,
+        };
         await cluster.StartAsync(CancellationToken.None);
         for (var i = 0; i < rounds; i++)
         {
@@ -23,7 +27,7 @@ internal sealed class DiskLossSuite(string schedd)
         }
     }
 
-    private static async Task<Round> RunOneAsync(LocalCluster cluster, int seed)
+    private static async Task<Round> RunOneAsync(ProductionCluster cluster, int seed)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}");
         await traffic.ReachAsync(100, 30, CancellationToken.None);
@@ -37,17 +41,17 @@ internal sealed class DiskLossSuite(string schedd)
         await lost.KillAsync();
         await leader.KillAsync();
         Directory.Delete(lost.Directory, recursive: true);
-        cluster.Restart(lost);
-        cluster.Restart(lagging);
+        lost.Start();
+        lagging.Start();
         var before = traffic.Submitted;
         await Task.Delay(Watched);
         var committed = traffic.Submitted - before;
 
-        cluster.Restart(leader);
+        leader.Start();
         await cluster.FindLeaderAsync(CancellationToken.None);
         using var client = cluster.NewClient();
         await client.RemoveMemberAsync(lost.Name);
-        await client.AddMemberAsync(lost.Name, $"{lost.Raft}", $"{lost.Peer}");
+        await cluster.AddMemberAsync(lost, CancellationToken.None);
         await traffic.ReachAsync(50, 20, CancellationToken.None);
         var round = await ConvergenceCheck.CheckAsync(
             Kind, seed, $"{lost.Name} wiped, {lagging.Name} behind, {committed} jobs committed without {leader.Name}",

@@ -57,34 +57,55 @@ internal static class DurabilityCommand
                     var own = Path.Combine(directory, it.Kind.Replace(' ', '-'));
                     Directory.CreateDirectory(own);
                     var count = rounds > 0 ? rounds : form == "short" ? it.Few : it.Many;
-                    await foreach (var round in it.Run(seed, count, own).WithCancellation(stop))
-                    {
-                        Console.WriteLine($"{round.Kind} {round.Seed} {round.End}: {round.What}");
-                        all.Enqueue(round);
-                    }
+                    await CollectAsync(it.Kind, seed, it.Run(seed, count, own), all, stop);
                 });
                 return Report([.. all]);
             });
     }
 
-    // Lists each suite with its number of rounds in short mode and in long mode. The cases of the poisoned-entry suite
-    // are also covered by FailedEntryTests.
+    // An exception ends only its own suite, with a failed round.
+    private static async Task CollectAsync(
+        string kind, int seed, IAsyncEnumerable<Round> rounds, ConcurrentQueue<Round> all, CancellationToken stop)
+    {
+        var start = TimeProvider.System.GetTimestamp();
+        try
+        {
+            await foreach (var round in rounds.WithCancellation(stop))
+            {
+                Add(round);
+            }
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            Add(new Round(kind, seed, RoundResult.Failed, $"the suite ended early: {e}"));
+        }
+
+        void Add(Round round)
+        {
+            var seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;
+            Console.WriteLine($"{round.Kind} {round.Seed} {round.End} after {seconds:F0} s: {round.What}");
+            all.Enqueue(round);
+        }
+    }
+
+    // Lists each suite with its number of rounds in short mode and in long mode. The longest suites start first, so
+    // that none runs alone at the end. The cases of the poisoned-entry suite are also covered by FailedEntryTests.
     private static (string Kind, int Few, int Many, Run Run)[] Kinds(string schedd) =>
     [
-        (BitFlipSuite.Kind, 10, 300, new BitFlipSuite(schedd).RunAsync),
-        (CrashSuite.Kind, 3, 30, new CrashSuite(schedd).RunAsync),
-        (DiskLossSuite.Kind, 1, 5, new DiskLossSuite(schedd).RunAsync),
-        (LeadershipTransferSuite.Kind, 2, 20, new LeadershipTransferSuite(schedd).RunAsync),
-        (BadNetworkSuite.Kind, 3, 15, new BadNetworkSuite(schedd).RunAsync),
-        (PowerLossSuite.OneKind, 1, 20, new PowerLossSuite(schedd, isForAll: false).RunAsync),
-        (PowerLossSuite.AllKind, 1, 20, new PowerLossSuite(schedd, isForAll: true).RunAsync),
-        (DiskFullSuite.Kind, 1, 3, new DiskFullSuite(schedd, 600, 160, submitters: 4).RunAsync),
-        (DiskFullSuite.LargeKind, 0, 1, new DiskFullSuite(schedd, 4_096, 1_024, submitters: 64).RunAsync),
-        (DiskErrorSuite.Kind, 4, 20, new DiskErrorSuite(schedd).RunAsync),
-        (PoisonEntrySuite.Kind, 0, 10, new PoisonEntrySuite(schedd).RunAsync),
-        (SyncTraceSuite.Kind, 1, 5, new SyncTraceSuite(schedd).RunAsync),
         (CrashPointSuite.Kind, 24, 10_000,
             (seed, rounds, directory) => new CrashPointSuite(schedd).RunAsync(seed, rounds, directory)),
+        (DiskFullSuite.Kind, 1, 3, new DiskFullSuite(schedd, 600, 160, submitters: 4).RunAsync),
+        (DiskErrorSuite.Kind, 4, 20, new DiskErrorSuite(schedd).RunAsync),
+        (CrashSuite.Kind, 3, 30, new CrashSuite(schedd).RunAsync),
+        (BadNetworkSuite.Kind, 3, 15, new BadNetworkSuite(schedd).RunAsync),
+        (SyncTraceSuite.Kind, 1, 5, new SyncTraceSuite(schedd).RunAsync),
+        (BitFlipSuite.Kind, 10, 300, new BitFlipSuite(schedd).RunAsync),
+        (DiskLossSuite.Kind, 1, 5, new DiskLossSuite(schedd).RunAsync),
+        (LeadershipTransferSuite.Kind, 2, 20, new LeadershipTransferSuite(schedd).RunAsync),
+        (PowerLossSuite.OneKind, 1, 20, new PowerLossSuite(schedd, isForAll: false).RunAsync),
+        (PowerLossSuite.AllKind, 1, 20, new PowerLossSuite(schedd, isForAll: true).RunAsync),
+        (DiskFullSuite.LargeKind, 0, 1, new DiskFullSuite(schedd, 4_096, 1_024, submitters: 64).RunAsync),
+        (PoisonEntrySuite.Kind, 0, 10, new PoisonEntrySuite(schedd).RunAsync),
     ];
 
     private static bool Report(Round[] rounds)

@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -13,7 +13,11 @@ internal sealed class LeadershipTransferSuite(string schedd)
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string directory)
     {
-        using var cluster = new LocalCluster(schedd, directory) { Settings = Settings.OftenCheckpoints };
+        using var cluster = new ProductionCluster(schedd, directory)
+        {
+            Seed = seed,
+            Settings = Settings.OftenCheckpoints,
+        };
         await cluster.StartAsync(CancellationToken.None);
         for (var i = 0; i < rounds; i++)
         {
@@ -34,7 +38,7 @@ internal sealed class LeadershipTransferSuite(string schedd)
             await traffic.ReachAsync(150, 50, CancellationToken.None);
             if (i % 2 != 0)
             {
-                cluster.Restart(leader);
+                leader.Start();
             }
 
             var gap = traffic.WorstGapMs;

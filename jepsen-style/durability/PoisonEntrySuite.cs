@@ -1,6 +1,6 @@
-using Sched.JepsenStyle.Cluster;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -21,7 +21,12 @@ internal sealed class PoisonEntrySuite(string schedd)
         {
             var own = Path.Combine(directory, $"{seed + i}");
             Directory.CreateDirectory(own);
-            using var cluster = new LocalCluster(schedd, own) { Settings = Settings.OftenCheckpoints };
+            using var cluster = new ProductionCluster(schedd, own)
+            {
+                Seed = seed + i,
+                IsSupervised = true,
+                Settings = Settings.OftenCheckpoints,
+            };
             var isEverywhere = (seed + i) % 2 == 0;
             foreach (var node in cluster.Nodes.Take(isEverywhere ? cluster.Nodes.Count : 1))
             {
@@ -33,17 +38,14 @@ internal sealed class PoisonEntrySuite(string schedd)
         }
     }
 
-    private static async Task<Round> RunOneAsync(LocalCluster cluster, int seed, bool isEverywhere)
+    private static async Task<Round> RunOneAsync(ProductionCluster cluster, int seed, bool isEverywhere)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}");
         await traffic.ReachAsync(100, 30, CancellationToken.None);
         using var stop = new CancellationTokenSource();
         var keeping = KeepAsync(cluster, stop.Token);
-        using var client = new SchedClient(new SchedClientOptions
-        {
-            Endpoints = cluster.Endpoints,
-            Timeout = TimeSpan.FromMinutes(1),
-        });
+        using var client = new SchedClient(
+            cluster.ClientOptions(cluster.Tokens.Load) with { Timeout = TimeSpan.FromMinutes(1) });
         var answer = await SubmitPoisonAsync(client, $"bad-{seed}");
         await traffic.ReachAsync(150, 50, CancellationToken.None);
         var round = await ConvergenceCheck.CheckAsync(
@@ -70,13 +72,13 @@ internal sealed class PoisonEntrySuite(string schedd)
         }
     }
 
-    private static async Task KeepAsync(LocalCluster cluster, CancellationToken stop)
+    private static async Task KeepAsync(ProductionCluster cluster, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
             foreach (var node in cluster.Nodes.Where(static node => node.HasEndedByItself))
             {
-                cluster.Restart(node);
+                node.Start();
             }
 
             await Task.Delay(Pause, CancellationToken.None);

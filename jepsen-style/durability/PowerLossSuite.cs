@@ -1,5 +1,5 @@
-using Sched.JepsenStyle.Cluster;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -26,8 +26,9 @@ internal sealed class PowerLossSuite(string schedd, bool isForAll)
         }
 
         using var disks = new DiskImages(directory, ImageMb);
-        using var cluster = new LocalCluster(schedd, directory)
+        using var cluster = new ProductionCluster(schedd, directory)
         {
+            Seed = seed,
             Settings = Settings.OftenCheckpoints,
         };
         await cluster.StartAsync(CancellationToken.None);
@@ -37,7 +38,7 @@ internal sealed class PowerLossSuite(string schedd, bool isForAll)
         }
     }
 
-    private async Task<Round> RunOneAsync(LocalCluster cluster, DiskImages disks, int seed)
+    private async Task<Round> RunOneAsync(ProductionCluster cluster, DiskImages disks, int seed)
     {
         var random = new Random(seed);
         await using var traffic = new BackgroundLoad(cluster, $"p{seed}");
@@ -61,7 +62,7 @@ internal sealed class PowerLossSuite(string schedd, bool isForAll)
 
         foreach (var victim in victims)
         {
-            cluster.Restart(cluster.Nodes[victim]);
+            cluster.Nodes[victim].Start();
         }
 
         await traffic.ReachAsync(50, 20, CancellationToken.None);
@@ -70,7 +71,7 @@ internal sealed class PowerLossSuite(string schedd, bool isForAll)
             traffic, CancellationToken.None);
     }
 
-    private static async Task FreezeAsync(LocalNode node)
+    private static async Task FreezeAsync(ProductionNode node)
     {
         node.Signal(UnixSignal.Stop);
         var status = $"/proc/{node.ProcessId}/status";

@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -8,14 +8,14 @@ namespace Sched.JepsenStyle.Durability;
 /// </summary>
 internal sealed class StepMonitor : IDisposable
 {
-    private readonly LocalNode _node;
+    private readonly ProductionNode _node;
     private readonly string _step;
     private readonly FileSystemWatcher _watcher;
     private readonly TaskCompletionSource<string> _killed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <param name="node">The node to kill.</param>
     /// <param name="step">A substring of the file's path within the data directory.</param>
-    public StepMonitor(LocalNode node, string step)
+    public StepMonitor(ProductionNode node, string step)
     {
         (_node, _step) = (node, step);
         _watcher = new FileSystemWatcher(node.Directory)

@@ -1,6 +1,6 @@
-using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Durability.Shim;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -39,7 +39,11 @@ internal sealed class SyncTraceSuite(string schedd)
 
     private async Task<Round> RunOneAsync(string library, int seed, string directory)
     {
-        using var cluster = new LocalCluster(schedd, directory) { Settings = Settings.OftenCheckpoints };
+        using var cluster = new ProductionCluster(schedd, directory)
+        {
+            Seed = seed,
+            Settings = Settings.OftenCheckpoints,
+        };
         foreach (var node in cluster.Nodes)
         {
             ShimLibrary.Preload(library, node, $"SHIM_TRACE={TraceOf(node)}");
@@ -55,14 +59,14 @@ internal sealed class SyncTraceSuite(string schedd)
         // Keep the node down until the other nodes have compacted their logs, so that it must install a checkpoint.
         await StopAsync(lagging);
         await traffic.ReachAsync(Settings.UnreachableSubmits, 0, CancellationToken.None);
-        cluster.Restart(lagging);
+        lagging.Start();
         await traffic.ReachAsync(200, 50, CancellationToken.None);
         await Eventually.HoldsAsync(() => lagging.HasLogged(LogEvent.CheckpointInstalled), Timeout);
 
         await StopAsync(fresh);
         var breaches = new List<string>(BreachesOf(fresh));
         await EmptyAsync(cluster, fresh);
-        cluster.Restart(fresh);
+        fresh.Start();
         await cluster.AddMemberAsync(fresh, CancellationToken.None);
         await traffic.ReachAsync(200, 50, CancellationToken.None);
         var round = await ConvergenceCheck.CheckAsync(
@@ -88,16 +92,16 @@ internal sealed class SyncTraceSuite(string schedd)
         };
     }
 
-    private static bool HasRenamed(LocalNode node, string to) => File.ReadLines(TraceOf(node)).Any(
+    private static bool HasRenamed(ProductionNode node, string to) => File.ReadLines(TraceOf(node)).Any(
         line => line.Contains(" rename ", StringComparison.Ordinal)
             && line.EndsWith($" {to}", StringComparison.Ordinal));
 
-    private static string TraceOf(LocalNode node) => node.Directory + ".trace";
+    private static string TraceOf(ProductionNode node) => node.Directory + ".trace";
 
-    private static IEnumerable<string> BreachesOf(LocalNode node) =>
+    private static IEnumerable<string> BreachesOf(ProductionNode node) =>
         SyncRule.FindBreaches(File.ReadLines(TraceOf(node))).Select(breach => $"{node.Name}: {breach}");
 
-    private static async Task EmptyAsync(LocalCluster cluster, LocalNode node)
+    private static async Task EmptyAsync(ProductionCluster cluster, ProductionNode node)
     {
         using var client = cluster.NewClient();
         await client.RemoveMemberAsync(node.Name);
@@ -106,5 +110,5 @@ internal sealed class SyncTraceSuite(string schedd)
     }
 
     // Stops a node gracefully, because a kill would leave an incomplete step in the trace that looks like a violation.
-    private static Task StopAsync(LocalNode node) => node.StopAsync().WaitAsync(Timeout);
+    private static Task StopAsync(ProductionNode node) => node.StopAsync().WaitAsync(Timeout);
 }

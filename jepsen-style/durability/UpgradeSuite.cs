@@ -1,6 +1,6 @@
 using System.Net.Sockets;
-using Sched.JepsenStyle.Cluster;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability;
 
@@ -31,7 +31,7 @@ internal sealed class UpgradeSuite(string schedd, string directory)
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string place)
     {
-        using var cluster = new LocalCluster(schedd, place) { Timeout = Timeout };
+        using var cluster = new ProductionCluster(schedd, place) { Seed = seed, Timeout = Timeout };
         await cluster.StartAsync(CancellationToken.None);
         for (var i = 0; i < rounds; i++)
         {
@@ -44,20 +44,20 @@ internal sealed class UpgradeSuite(string schedd, string directory)
         yield return await FinishAsync(cluster, seed);
     }
 
-    private static async Task<Round> RollOutAsync(LocalCluster cluster, int seed, string program, string where)
+    private static async Task<Round> RollOutAsync(ProductionCluster cluster, int seed, string program, string where)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}{where}", Submitters);
         await traffic.ReachAsync(500, 50, CancellationToken.None);
         foreach (var node in cluster.Nodes)
         {
             await node.StopAsync();
-            await StartAsync(cluster, node, program);
+            await StartAsync(node, program);
             await traffic.ReachAsync(500, 50, CancellationToken.None);
         }
 
         var leader = await cluster.FindLeaderAsync(CancellationToken.None);
         await leader.KillAsync();
-        await StartAsync(cluster, leader, program);
+        await StartAsync(leader, program);
         await traffic.ReachAsync(500, 50, CancellationToken.None);
         var gap = traffic.WorstGapMs;
         var round = await ConvergenceCheck.CheckAsync(
@@ -66,13 +66,15 @@ internal sealed class UpgradeSuite(string schedd, string directory)
     }
 
     // A node whose behavior changed without a feature level bump must stop and leave its directory intact.
-    private async Task<Round> ForgetAsync(LocalCluster cluster, int seed)
+    private async Task<Round> ForgetAsync(ProductionCluster cluster, int seed)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}forgotten", Submitters);
         var leader = await cluster.FindLeaderAsync(CancellationToken.None);
         var node = cluster.Nodes.First(node => node != leader);
         await node.StopAsync();
-        await StartAsync(cluster, node, _forgotten);
+
+        // It may exit before it is ready, because it replays the fixture's commands.
+        node.Start(_forgotten);
         using var client = cluster.NewClient();
         await client.Queues().PauseQueueAsync(new() { Name = "later" });
         while (!node.HasExited)
@@ -81,13 +83,13 @@ internal sealed class UpgradeSuite(string schedd, string directory)
         }
 
         var (code, last) = (node.ExitCode, node.LastLines(1));
-        await StartAsync(cluster, node, schedd);
+        await StartAsync(node, schedd);
         var round = await ConvergenceCheck.CheckAsync(
             Kind, seed, $"missing feature level bump: {last}", cluster, traffic, CancellationToken.None);
         return code == NeedsOtherVersion ? round : round with { End = RoundResult.Failed };
     }
 
-    private async Task<Round> FinishAsync(LocalCluster cluster, int seed)
+    private async Task<Round> FinishAsync(ProductionCluster cluster, int seed)
     {
         await using var traffic = new BackgroundLoad(cluster, $"{Kind}{seed}level", Submitters);
         await traffic.ReachAsync(500, 50, CancellationToken.None);
@@ -95,7 +97,7 @@ internal sealed class UpgradeSuite(string schedd, string directory)
         var level = (await client.Cluster().FinalizeUpgradeAsync(new())).FeatureLevel;
         var node = cluster.Nodes[0];
         await node.StopAsync();
-        cluster.Restart(node, schedd);
+        node.Start(schedd);
         while (!node.HasExited)
         {
             await traffic.ReachAsync(10, 0, CancellationToken.None);
@@ -103,7 +105,7 @@ internal sealed class UpgradeSuite(string schedd, string directory)
 
         var last = node.LastLines(1);
         var isRejected = node.ExitCode == NeedsOtherVersion && MessageData.Has(last, "schedd:", $"{level}");
-        await StartAsync(cluster, node, _next);
+        await StartAsync(node, _next);
         var round = await ConvergenceCheck.CheckAsync(
             Kind, seed, $"level {level}, then the old version: {last}", cluster, traffic, CancellationToken.None);
         return isRejected ? round : round with { End = RoundResult.Failed };
@@ -111,14 +113,14 @@ internal sealed class UpgradeSuite(string schedd, string directory)
 
     // Starts a node and waits for its readiness notification, as systemd would, so that the next node is not stopped
     // too early.
-    private static async Task StartAsync(LocalCluster cluster, LocalNode node, string program)
+    private static async Task StartAsync(ProductionNode node, string program)
     {
         var path = $"{node.Directory}.notify";
         File.Delete(path);
         using var manager = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
         manager.Bind(new UnixDomainSocketEndPoint(path));
         node.Environment = [$"NOTIFY_SOCKET={path}"];
-        cluster.Restart(node, program);
+        node.Start(program);
         await manager.ReceiveAsync(new byte[64]).WaitAsync(Timeout);
     }
 }

@@ -1,4 +1,5 @@
-using Sched.JepsenStyle.Cluster;
+using System.Text.Json.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Gray;
 
@@ -11,8 +12,9 @@ internal sealed class AddressChangeScenario(string schedd) : IGrayScenario
 
     public async Task<ScenarioResult> RunAsync(string directory, bool isShort, CancellationToken cancellation)
     {
-        using var cluster = new LocalCluster(schedd, directory);
+        using var cluster = new ProductionCluster(schedd, directory);
         await cluster.StartAsync(cancellation);
+        await cluster.StartWorkloadAsync();
         var nodes = cluster.Nodes;
         await Task.WhenAll(nodes.Select(static node => node.StopAsync()));
         foreach (var node in nodes)
@@ -23,13 +25,15 @@ internal sealed class AddressChangeScenario(string schedd) : IGrayScenario
         var start = TimeProvider.System.GetTimestamp();
         for (var i = 0; i < nodes.Count; i++)
         {
-            nodes[i].Start(schedd, [nodes[i], nodes[(i + 1) % nodes.Count]], bootstrap: false);
+            nodes[i].Configure("member", new JsonArray(nodes[i].Membership, nodes[(i + 1) % nodes.Count].Membership));
+            nodes[i].Start();
         }
 
         var leader = await cluster.FindLeaderAsync(cancellation);
         var leaderless = TimeProvider.System.GetElapsedTime(start);
-        return new ScenarioResult(
+        var result = new ScenarioResult(
             leaderless <= LeaderlessMax,
             $"all nodes have new addresses; {leader.Name} leads {leaderless.TotalSeconds:0.0} s after their start");
+        return await result.CheckAsync(cluster, cancellation);
     }
 }

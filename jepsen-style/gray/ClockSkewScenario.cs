@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Durability;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Gray;
 
@@ -17,6 +17,9 @@ internal sealed class ClockSkewScenario(string schedd, string name, TimeSpan err
 
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(2);
+
+    // A leader with a wrong clock estimates the time from the other nodes' reports.
+    private static readonly TimeSpan EstimateErrorMax = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, DateTimeOffset> _started = new(StringComparer.Ordinal);
@@ -25,15 +28,21 @@ internal sealed class ClockSkewScenario(string schedd, string name, TimeSpan err
 
     public async Task<ScenarioResult> RunAsync(string directory, bool isShort, CancellationToken cancellation)
     {
-        using var cluster = new LocalCluster(schedd, directory);
+        using var cluster = new ProductionCluster(schedd, directory) { ClockTolerance = EstimateErrorMax };
+        await cluster.StartAsync(cancellation);
+
+        // The first node forms the cluster alone, so its clock must be right until the others have joined.
         var clock = Path.Combine(directory, "clock");
         await File.WriteAllTextAsync(clock, error.TotalSeconds.ToString(CultureInfo.InvariantCulture), cancellation);
+        await cluster.Nodes[0].StopAsync();
         cluster.Nodes[0].Environment = Checkout.HookedWith($"SCHED_TEST_CLOCK={clock}");
-        await cluster.StartAsync(cancellation);
+        cluster.Nodes[0].Start();
+        await cluster.ConvergeAsync(cancellation);
+        await cluster.StartWorkloadAsync();
         using var client = cluster.NewClient();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var worker = new JobWorker(
-            new JobWorkerOptions { Endpoints = cluster.Endpoints, Queues = [Queue] },
+            cluster.WorkerOptions(cluster.Tokens.Load) with { Queues = [Queue] },
             (context, _) =>
             {
                 _started.TryAdd(context.Id, DateTimeOffset.UtcNow);
@@ -45,10 +54,11 @@ internal sealed class ClockSkewScenario(string schedd, string name, TimeSpan err
         await stop.CancelAsync();
         await worker;
         var early = _started.Keys.Count(static id => id.StartsWith("later", StringComparison.Ordinal));
-        return new ScenarioResult(
+        var result = new ScenarioResult(
             early == 0 && wrong <= LateMax && right <= LateMax && isNamed,
             $"{cluster.Nodes[0].Name}'s clock is {error} off: {early} jobs early; late by {Text(wrong)} while it leads "
                 + $"and by {Text(right)} while another does; CLOCK_SKEW {(isNamed ? "fired" : "is missing")}");
+        return await result.CheckAsync(cluster, cancellation);
     }
 
     /// <summary>Returns how late a job starts; null if it does not start.</summary>

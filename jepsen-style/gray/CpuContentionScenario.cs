@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Gray;
 
@@ -18,13 +18,20 @@ internal sealed class CpuContentionScenario(string schedd) : IGrayScenario
             return ScenarioResult.NotTried("takes up to a minute; use --mode long");
         }
 
-        using var cluster = new LocalCluster(schedd, directory);
+        using var cluster = new ProductionCluster(schedd, directory);
         var leader = await cluster.StartAsync(cancellation);
+        await cluster.StartWorkloadAsync();
         var loops = LoopsPerCore * Environment.ProcessorCount;
-        using var crowd = new BusyLoops(loops, directory);
-        var leaderless = await cluster.ReplaceAsync(leader, cancellation);
-        return new ScenarioResult(
+        TimeSpan leaderless;
+        using (new BusyLoops(loops, directory))
+        {
+            leaderless = await cluster.ReplaceAsync(leader, cancellation);
+        }
+
+        leader.Start();
+        var result = new ScenarioResult(
             leaderless <= LeaderlessMax,
             $"with {loops} busy loops, {leaderless.TotalSeconds:0.0} s without a leader");
+        return await result.CheckAsync(cluster, cancellation);
     }
 }

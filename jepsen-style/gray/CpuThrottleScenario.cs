@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Gray;
 
@@ -20,19 +20,24 @@ internal sealed class CpuThrottleScenario(string schedd) : IGrayScenario
             return ScenarioResult.NotTried(rejection);
         }
 
-        using var cluster = new LocalCluster(schedd, directory);
+        using var cluster = new ProductionCluster(schedd, directory);
         var leader = await cluster.StartAsync(cancellation);
+        await cluster.StartWorkloadAsync();
         var limits = cluster.Nodes.Select(static node => new CpuLimit(node.ProcessId, PercentOfACore)).ToArray();
+        TimeSpan leaderless;
         try
         {
-            var leaderless = await cluster.ReplaceAsync(leader, cancellation);
-            return new ScenarioResult(
-                leaderless <= LeaderlessMax,
-                $"with a tenth of a core each, {leaderless.TotalSeconds:0.0} s without a leader");
+            leaderless = await cluster.ReplaceAsync(leader, cancellation);
         }
         finally
         {
             Array.ForEach(limits, static limit => limit.Dispose());
         }
+
+        leader.Start();
+        var result = new ScenarioResult(
+            leaderless <= LeaderlessMax,
+            $"with a tenth of a core each, {leaderless.TotalSeconds:0.0} s without a leader");
+        return await result.CheckAsync(cluster, cancellation);
     }
 }

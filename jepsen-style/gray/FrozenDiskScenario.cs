@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
-using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Durability;
 using Sched.Sdk;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Gray;
 
@@ -29,14 +29,15 @@ internal sealed class FrozenDiskScenario(string schedd) : IGrayScenario
 
         var frozenFor = TimeSpan.FromSeconds(isShort ? 8 : 60);
         using var disks = new DiskImages(directory, ImageMb);
-        using var cluster = new LocalCluster(schedd, directory);
+        using var cluster = new ProductionCluster(schedd, directory);
         var leader = await cluster.StartAsync(cancellation);
+        await cluster.StartWorkloadAsync();
         using var client = cluster.NewClient();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var starts = new ConcurrentQueue<string>();
         var ends = 0;
         var worker = new JobWorker(
-            new JobWorkerOptions { Endpoints = cluster.Endpoints, Queues = [Queue], Ttl = TimeSpan.FromSeconds(3) },
+            cluster.WorkerOptions(cluster.Tokens.Load) with { Queues = [Queue], Ttl = TimeSpan.FromSeconds(3) },
             async (context, cancelled) =>
             {
                 starts.Enqueue(context.Id);
@@ -59,10 +60,11 @@ internal sealed class FrozenDiskScenario(string schedd) : IGrayScenario
         await Eventually.HoldsAsync(() => ends >= Jobs, Timeout);
         await stop.CancelAsync();
         await worker;
-        return new ScenarioResult(
+        var result = new ScenarioResult(
             slowest <= SilenceMax && next != leader.Name && ends == Jobs && starts.Count == Jobs,
             $"{leader.Name}'s disk freezes for {frozenFor.TotalSeconds:0} s: {next} leads, the slowest submit took "
                 + $"{slowest.TotalSeconds:0.0} s, and {Jobs} running jobs had {starts.Count} starts and {ends} "
                 + "completions");
+        return await result.CheckAsync(cluster, cancellation);
     }
 }

@@ -10,7 +10,7 @@ internal interface IGrayScenario
 
     /// <summary>Injects the fault into a new cluster and checks its behavior.</summary>
     /// <param name="directory">An empty directory for data and logs.</param>
-    /// <param name="isShort">Whether to use short mode, in which all scenarios together take two minutes.</param>
+    /// <param name="isShort">Whether to use short mode, in which all scenarios together take three minutes.</param>
     /// <param name="cancellation">Cancels the scenario.</param>
     Task<ScenarioResult> RunAsync(string directory, bool isShort, CancellationToken cancellation);
 }

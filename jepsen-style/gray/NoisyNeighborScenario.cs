@@ -1,4 +1,4 @@
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Gray;
 
@@ -11,17 +11,23 @@ internal sealed class NoisyNeighborScenario(string schedd) : IGrayScenario
 
     public async Task<ScenarioResult> RunAsync(string directory, bool isShort, CancellationToken cancellation)
     {
-        using var cluster = new LocalCluster(schedd, directory);
+        using var cluster = new ProductionCluster(schedd, directory);
         await cluster.StartAsync(cancellation);
+        await cluster.StartWorkloadAsync();
         using var client = cluster.NewClient();
         var before = await client.ReadClusterAsync(cancellation);
-        using var loops = new BusyLoops(Loops, directory);
         var time = isShort ? TimeSpan.FromSeconds(15) : TimeSpan.FromMinutes(10);
-        var longest = await SlowestSubmit.FindAsync(client, time, cancellation);
+        TimeSpan longest;
+        using (new BusyLoops(Loops, directory))
+        {
+            longest = await SlowestSubmit.FindAsync(client, time, cancellation);
+        }
+
         var after = await client.ReadClusterAsync(cancellation);
-        return new ScenarioResult(
+        var result = new ScenarioResult(
             after.Term == before.Term,
             $"with {Loops} busy loops for {time.TotalSeconds:0} s: {after.Term - before.Term} elections, "
                 + $"the slowest submit took {longest.TotalMilliseconds:0} ms");
+        return await result.CheckAsync(cluster, cancellation);
     }
 }

@@ -1,6 +1,6 @@
-using Sched.JepsenStyle.Cluster;
 using Sched.JepsenStyle.Durability;
 using Sched.Sdk;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Gray;
 
@@ -30,11 +30,12 @@ internal sealed class RejoinScenario(string schedd) : IGrayScenario
         }
 
         using var disks = new DiskImages(directory, ImageMb);
-        using var cluster = new LocalCluster(schedd, directory)
+        using var cluster = new ProductionCluster(schedd, directory)
         {
             Settings = [.. Settings.OftenCheckpoints, "--disk-reserve-mb", $"{ReserveMb}"],
         };
         await cluster.StartAsync(cancellation);
+        await cluster.StartWorkloadAsync();
         using var client = cluster.NewClient();
         var unreachable = cluster.Nodes[2];
         await unreachable.StopAsync();
@@ -45,9 +46,9 @@ internal sealed class RejoinScenario(string schedd) : IGrayScenario
             return new ScenarioResult(false, $"no checkpoint of the other nodes contains all entries up to {grown}");
         }
 
-        var filler = Path.Combine(unreachable.Directory, "filler");
-        DiskFullSuite.Fill(filler, unreachable.Directory, FreeMb);
-        cluster.Restart(unreachable);
+        var filler = new DiskFiller(unreachable.Directory);
+        filler.Leave(FreeMb);
+        unreachable.Start();
         var isInAlert = await Eventually.HoldsAsync(() => HasAlertAsync(client, unreachable, cancellation), Timeout);
         var leastMb = long.MaxValue;
         await Eventually.HoldsAsync(
@@ -58,14 +59,15 @@ internal sealed class RejoinScenario(string schedd) : IGrayScenario
             },
             Watched);
 
-        File.Delete(filler);
+        await filler.DisposeAsync();
         var hasCaughtUp = await Eventually.HoldsAsync(
             () => IsUpToDateAsync(client, unreachable, cancellation), Timeout);
-        return new ScenarioResult(
+        var result = new ScenarioResult(
             isInAlert && leastMb >= ReserveMb / 2 && hasCaughtUp,
             $"{unreachable.Name} rejoined with {FreeMb} MB of free space: at least {leastMb} MB stayed free, {Alert} "
                 + $"{(isInAlert ? "fired" : "is missing")}; with more space it "
                 + (hasCaughtUp ? "caught up" : "did not catch up"));
+        return await result.CheckAsync(cluster, cancellation);
     }
 
     private static async Task GrowAsync(SchedClient client, int jobs, CancellationToken cancellation)
@@ -94,11 +96,11 @@ internal sealed class RejoinScenario(string schedd) : IGrayScenario
     }
 
     private static async Task<bool> HasAlertAsync(
-        SchedClient client, LocalNode node, CancellationToken cancellation) =>
+        SchedClient client, ProductionNode node, CancellationToken cancellation) =>
         (await FindAsync(client, node, cancellation)).Alerts.Any(static alert => alert.Kind == Alert);
 
     private static async Task<bool> IsUpToDateAsync(
-        SchedClient client, LocalNode node, CancellationToken cancellation)
+        SchedClient client, ProductionNode node, CancellationToken cancellation)
     {
         var cluster = await client.ReadClusterAsync(cancellation);
         var found = cluster.Members.Single(member => member.Name == node.Name);
@@ -106,6 +108,6 @@ internal sealed class RejoinScenario(string schedd) : IGrayScenario
     }
 
     private static async Task<V1.Member> FindAsync(
-        SchedClient client, LocalNode node, CancellationToken cancellation) =>
+        SchedClient client, ProductionNode node, CancellationToken cancellation) =>
         (await client.ReadClusterAsync(cancellation)).Members.Single(member => member.Name == node.Name);
 }

@@ -1,3 +1,5 @@
+using Sched.Tests.Production;
+
 namespace Sched.JepsenStyle.Gray;
 
 /// <summary>
@@ -8,4 +10,11 @@ internal sealed record ScenarioResult(bool? IsCorrect, string What)
     public string Word => IsCorrect switch { true => "passed", false => "failed", null => "skipped" };
 
     public static ScenarioResult NotTried(string why) => new(null, why);
+
+    /// <summary>Adds the findings of the cluster's own check. Call this when the fault has ended.</summary>
+    public async Task<ScenarioResult> CheckAsync(ProductionCluster cluster, CancellationToken cancellation)
+    {
+        var findings = await cluster.CheckAsync(cancellation);
+        return findings.Length == 0 ? this : new ScenarioResult(false, string.Join("; ", [What, .. findings]));
+    }
 }

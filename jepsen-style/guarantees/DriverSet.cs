@@ -13,7 +13,9 @@ internal sealed class DriverSet : IDisposable
     private const int DotnetJobsPerRequest = 3;
     private const int JobsPerRequest = 1_000;
 
-    public DriverSet(HarnessRun harness, Tests.BlackBox.History history, string endpoints, LocalPostgreSql database)
+    public DriverSet(
+        HarnessRun harness, Tests.BlackBox.History history, string endpoints, string[] launcher,
+        LocalPostgreSql database)
     {
         var directory = harness.Directory;
         Install(harness.Options.Text("--clients") ?? Path.Combine(Checkout.Root, "clients"), directory);
@@ -36,7 +38,11 @@ internal sealed class DriverSet : IDisposable
         ];
 
         DriverClient New(string name, string[] command, int slots, int jobsPerRequest) =>
-            new(name, command, directory, endpoints, history) { Slots = slots, JobsToSplit = jobsPerRequest + 1 };
+            new(name, [.. launcher, .. command], directory, endpoints, history)
+            {
+                Slots = slots,
+                JobsToSplit = jobsPerRequest + 1,
+            };
     }
 
     public DriverClient[] WithOutbox { get; }

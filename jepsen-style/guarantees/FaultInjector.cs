@@ -1,11 +1,11 @@
-using Sched.JepsenStyle.Cluster;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Guarantees;
 
 /// <summary>Injects one fault after another into the nodes, and independently into the applications.</summary>
 internal sealed class FaultInjector(
-    LocalCluster cluster, DriverClient[] drivers, FaultyNetwork network, Tests.BlackBox.History history, int seed)
+    ProductionCluster cluster, DriverClient[] drivers, FaultyNetwork network, Tests.BlackBox.History history, int seed)
 {
     private const int NodeFaultMsMax = 5_000;
 
@@ -45,7 +45,7 @@ internal sealed class FaultInjector(
         var node = random.Next(3) == 0 ? any : await cluster.PeekLeaderAsync(cancellation) ?? any;
         return random.Next(6) switch
         {
-            0 => new($"Kill {node.Name}.", node.KillAsync, () => cluster.Restart(node)),
+            0 => new($"Kill {node.Name}.", node.KillAsync, () => node.Start()),
             1 => Suspend($"Suspend {node.Name}.", node.Signal),
             2 => Suspend("Suspend all nodes.", signal => cluster.Nodes.ToList().ForEach(each => each.Signal(signal))),
             3 => Fault.Of("Drop all connections.", network.DropConnections, network.DropConnections),

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Sched.JepsenStyle.Cluster;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Guarantees;
 
@@ -19,12 +19,12 @@ internal sealed class FaultyNetwork : IDisposable
     public string[] Endpoints => [.. _endpoints];
 
     /// <summary>Puts relays in front of a node. Call this before it starts.</summary>
-    public void Attach(LocalNode node)
+    public void Attach(ProductionNode node)
     {
         var api = IPEndPoint.Parse(node.Address);
         node.MemberHost = RelayHost;
         node.Settings = [.. node.Settings, "--advertise-address", $"{RelayHost}:{api.Port}"];
-        _endpoints.Add($"http://{RelayHost}:{api.Port}");
+        _endpoints.Add($"https://{RelayHost}:{api.Port}");
         _relays.AddRange(new[] { api, node.Raft, node.Peer }.Select(
             own => new Relay(new IPEndPoint(IPAddress.Parse(RelayHost), own.Port), own)
             {
@@ -49,7 +49,7 @@ internal sealed class FaultyNetwork : IDisposable
 
         private readonly ConcurrentDictionary<int, bool> _ownsPort = [];
 
-        public bool Separates(int sourcePort, LocalNode target, bool isApi) =>
+        public bool Separates(int sourcePort, ProductionNode target, bool isApi) =>
             !(isApi && keepsClients) && _ownsPort.GetOrAdd(sourcePort, Owns) != (target.ProcessId == process);
 
         private bool Owns(int port)

@@ -1,6 +1,7 @@
 using Sched.Sdk;
 using Sched.Tests.BlackBox;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Guarantees;
 
@@ -9,8 +10,6 @@ namespace Sched.JepsenStyle.Guarantees;
 /// </summary>
 internal static class GuaranteesCommand
 {
-    public const string Namespace = "conformance";
-
     public static Task<bool> RunAsync(ReadOnlyMemory<string> words, CancellationToken cancellation)
     {
         var round = 0;
@@ -38,18 +37,27 @@ internal static class GuaranteesCommand
             ClockTolerance = TimeSpan.FromMilliseconds(2),
         };
         using var network = new FaultyNetwork();
-        var cluster = await harness.StartThreeAsync(network.Attach, cancellation);
+        using var cluster = new ProductionCluster(harness.Schedd, harness.Directory);
+        cluster.Nodes.ToList().ForEach(network.Attach);
+        await cluster.StartAsync(cancellation);
+        var (endpoints, launcher) = (string.Join(',', network.Endpoints), LauncherOf(cluster, harness.Directory));
         await using var database = await LocalPostgreSql.StartAsync()
             ?? throw new UsageException("PostgreSQL is not installed. Run .ci/install, or apt-get install postgresql.");
         using var sdk = new SdkClient(
-            "sdk", new SchedClientOptions { Endpoints = network.Endpoints, Namespace = Namespace });
-        using var drivers = new DriverSet(harness, history, string.Join(',', network.Endpoints), database);
+            "sdk",
+            cluster.ClientOptions(cluster.Tokens.Admin) with
+            {
+                Endpoints = network.Endpoints,
+                Namespace = WorkloadRunner.Namespace,
+                MaxJobsPerRequest = new SchedClientOptions().MaxJobsPerRequest,
+            });
+        using var drivers = new DriverSet(harness, history, endpoints, launcher, database);
         var app = new Application(seed)
         {
             History = history,
             Time = TimeProvider.System,
-            Namespace = Namespace,
-            Clients = [sdk, new SchedctlClient(harness.Directory, string.Join(',', network.Endpoints)), .. drivers.All],
+            Namespace = WorkloadRunner.Namespace,
+            Clients = [sdk, new SchedctlClient(harness.Directory, endpoints, launcher), .. drivers.All],
             Outboxes = drivers.WithOutbox,
         };
         var workload = new Workload(app);
@@ -66,7 +74,17 @@ internal static class GuaranteesCommand
         var unrest = await rest;
         await cluster.FindLeaderAsync(cancellation);
         await drivers.KillAsync();
-        return Report(harness, seed, history, unrest);
+        var findings = await cluster.CheckAsync(cancellation);
+        Array.ForEach(findings, finding => Console.WriteLine($"seed {seed}: {finding}"));
+        return Report(harness, seed, history, unrest) && findings.Length == 0;
+    }
+
+    // The start of a command line that gives a program its token and the cluster's CA.
+    private static string[] LauncherOf(ProductionCluster cluster, string directory)
+    {
+        var tokenFile = Path.Combine(directory, "workload.token");
+        File.WriteAllText(tokenFile, cluster.Tokens.Workload);
+        return ["/usr/bin/env", $"SCHED_TOKEN_FILE={tokenFile}", $"SCHED_CA_FILE={cluster.CaFile}"];
     }
 
     private static bool Report(HarnessRun harness, int seed, Tests.BlackBox.History history, string? unrest)

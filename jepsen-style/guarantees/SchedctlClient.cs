@@ -3,12 +3,13 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Sched.Tests.BlackBox;
 using Sched.Tests.Nodes;
+using Sched.Tests.Production;
 using Sched.V1;
 
 namespace Sched.JepsenStyle.Guarantees;
 
 /// <summary>Makes each call with a new <c>schedctl</c> process.</summary>
-internal sealed class SchedctlClient(string directory, string endpoints) : IClient
+internal sealed class SchedctlClient(string directory, string endpoints, string[] launcher) : IClient
 {
     private const int UsageError = 2;
 
@@ -46,9 +47,9 @@ internal sealed class SchedctlClient(string directory, string endpoints) : IClie
 
     private async Task<ProcessResult> RunAsync(string[] arguments)
     {
+        string[] options = ["--namespace", WorkloadRunner.Namespace, "--output", "json"];
         using var program = new RunningProgram(
-            Checkout.Schedctl, ["job", .. arguments, "--namespace", GuaranteesCommand.Namespace, "--output", "json"],
-            endpoints);
+            launcher[0], [.. launcher[1..], Checkout.Schedctl, "job", .. arguments, .. options], endpoints);
         var result = await program.EndAsync();
         return result.ExitCode == UsageError
             ? throw new InvalidDataException($"schedctl failed: {result.Error}")

@@ -1,6 +1,6 @@
 using System.IO.MemoryMappedFiles;
 using System.Text;
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability.Shim;
 
@@ -24,7 +24,7 @@ internal sealed class DiskShim : IDisposable
     private readonly MemoryMappedFile _file;
     private readonly MemoryMappedViewAccessor _control;
 
-    public DiskShim(string library, LocalNode node)
+    public DiskShim(string library, ProductionNode node)
     {
         var path = node.Directory + ".control";
         _file = MemoryMappedFile.CreateFromFile(path, FileMode.Create, null, Bytes);

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using Sched.JepsenStyle.Cluster;
+using Sched.Tests.Production;
 
 namespace Sched.JepsenStyle.Durability.Shim;
 
@@ -13,7 +13,7 @@ internal static class ShimLibrary
     /// <param name="library">The path of the library.</param>
     /// <param name="node">The node whose data directory is watched.</param>
     /// <param name="order">The environment variable that selects the library's mode.</param>
-    public static void Preload(string library, LocalNode node, string order) =>
+    public static void Preload(string library, ProductionNode node, string order) =>
         node.Environment = [$"LD_PRELOAD={library}", $"SHIM_DIR={node.Directory}", order];
 
     /// <summary>Compiles the library. Returns an error message, or null on success.</summary>

@@ -13,10 +13,18 @@ internal sealed class Application
     private readonly HashSet<Feature> _features;
     private int _lastNumber;
 
-    public Application(int seed)
+    // When the actors stop making changes.
+    private DateTimeOffset _busyUntil;
+
+    // Completes when a round without an end time is stopped; null in other rounds.
+    private TaskCompletionSource? _stopped;
+
+    /// <param name="features">Default: a random subset.</param>
+    public Application(int seed, IEnumerable<Feature>? features = null)
     {
         Random = new Random(seed);
-        _features = [.. Enum.GetValues<Feature>().Where(feature => OneIn(feature == Feature.Quotas ? 5 : 2))];
+        features ??= Enum.GetValues<Feature>().Where(feature => OneIn(feature == Feature.Quotas ? 5 : 2));
+        _features = [.. features];
     }
 
     public required History History { get; init; }
@@ -36,14 +44,28 @@ internal sealed class Application
     /// <summary>The calendar whose days last <see cref="History.CalendarDay"/>; null if there is none.</summary>
     public string? Calendar { get; init; }
 
+    /// <summary>
+    /// How long nothing may happen before the final reads. The default gives a worker in another process the time to
+    /// deliver its last ack.
+    /// </summary>
+    public TimeSpan QuietTime { get; init; } = LeaseRules.AckTimeMax;
+
     public Random Random { get; }
 
     public IEnumerable<Feature> Features => _features.Order();
 
-    /// <summary>When the actors stop making changes.</summary>
-    public DateTimeOffset BusyUntil { get; set; }
+    public bool IsBusy => History.Now() < _busyUntil;
 
-    public bool IsBusy => History.Now() < BusyUntil;
+    /// <summary>Begins a round. With the maximum value, it lasts until <see cref="Stop"/>.</summary>
+    public void Start(DateTimeOffset until) =>
+        (_busyUntil, _stopped) = (until, until == DateTimeOffset.MaxValue ? new TaskCompletionSource() : null);
+
+    /// <summary>Ends the round now, and interrupts the actors' pauses.</summary>
+    public void Stop()
+    {
+        _busyUntil = DateTimeOffset.MinValue;
+        _stopped?.TrySetResult();
+    }
 
     public bool Has(Feature feature) => _features.Contains(feature);
 
@@ -63,7 +85,11 @@ internal sealed class Application
         return Task.Delay(delay, time, CancellationToken.None);
     }
 
-    public Task PauseAsync(int minMs, int maxMs) => WaitAsync(TimeSpan.FromMilliseconds(Random.Next(minMs, maxMs)));
+    public Task PauseAsync(int minMs, int maxMs)
+    {
+        var pause = WaitAsync(TimeSpan.FromMilliseconds(Random.Next(minMs, maxMs)));
+        return _stopped is null ? pause : Task.WhenAny(pause, _stopped.Task);
+    }
 
     public IClient ClientFor(string method) => Pick([.. Clients.Where(client => client.Supports(method))]);
 

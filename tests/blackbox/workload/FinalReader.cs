@@ -7,10 +7,12 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
 {
     private const int ConcurrentReads = 16;
 
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IntervalMax = TimeSpan.FromSeconds(1);
 
     // The time in which the cluster must finish its work. A job that is due later than this may keep waiting.
     private static readonly TimeSpan SettleTimeout = TimeSpan.FromMinutes(4);
+
+    private TimeSpan Interval => app.QuietTime < IntervalMax ? app.QuietTime : IntervalMax;
 
     /// <summary>Returns null if the cluster came to rest, and otherwise what kept it busy.</summary>
     public async Task<string?> ReadAsync()
@@ -59,7 +61,7 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
         var scheduled = new JobFilter { States = { JobState.Scheduled } };
         return queues.FirstOrDefault(static queue => queue.Leased > 0 || queue.Ready > queue.Throttled) is { } busy
                 ? $"The queue '{busy.Name}' has {busy.Ready} ready and {busy.Leased} leased jobs."
-            : app.History.Now() - app.History.LastHandlerEnd() < LeaseRules.AckTimeMax ? "Handlers are running."
+            : app.History.Now() - app.History.LastHandlerEnd() < app.QuietTime ? "Handlers are running."
             : app.Outboxes is [var outbox, ..] && !await outbox.IsDrainedAsync() ? "The outbox is not empty."
             : (await ListAsync(scheduled)).FirstOrDefault(job => job.DueAt.ToDateTimeOffset() < soon) is { } due
                 ? $"{due.Spec.Id} is due at {due.DueAt}."

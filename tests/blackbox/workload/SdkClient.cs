@@ -31,7 +31,7 @@ internal sealed class SdkClient(string name, SchedClientOptions options) : IClie
     {
         try
         {
-            return new Reply(request switch
+            var response = request switch
             {
                 V1.SubmitJobsRequest submit => await SubmitAsync(submit),
                 V1.RequeueJobsRequest requeue =>
@@ -39,15 +39,21 @@ internal sealed class SdkClient(string name, SchedClientOptions options) : IClie
                 V1.RescheduleJobsRequest change =>
                     ResponseOf(await _client.RescheduleManyAsync(change.Ids, change.Delay.ToTimeSpan())),
                 _ => await _client.Invoker.AsyncUnaryCall(Methods[method], host: null, default, request),
-            });
+            };
+            return response is V1.ChangeSchedulesResponse { Results: [{ Error: { } error }] } && IsFull(error.Reason)
+                ? default
+                : new Reply(response);
         }
         catch (SchedException error)
         {
-            return new Reply(null, error.IsTransient ? null : error.Reason);
+            return new Reply(null, error.IsTransient || IsFull(error.Reason) ? null : error.Reason);
         }
     }
 
     public void Dispose() => _client.Dispose();
+
+    // A cluster that is out of space is treated as unavailable, so that the actors repeat the call.
+    private static bool IsFull(string reason) => reason is ErrorReasons.DiskFull or ErrorReasons.LogFull;
 
     private static Marshaller<IMessage> MarshallerOf(MessageParser parser) =>
         Marshallers.Create(static message => message.ToByteArray(), parser.ParseFrom);

@@ -50,7 +50,7 @@ internal sealed class Workload
     /// </summary>
     public async Task<string?> RunRoundAsync(DateTimeOffset until)
     {
-        _app.BusyUntil = until;
+        _app.Start(until);
         _jobs.BeginRound();
         await Task.WhenAll(
         [
@@ -60,7 +60,10 @@ internal sealed class Workload
             _app.Outboxes.Count > 0 ? new OutboxActor(_app, _generator).RunAsync() : Task.CompletedTask,
         ]);
         _pings = null;
-        await _app.WaitAsync(LeaseRules.AckTimeMax);
-        return await _reader.ReadAsync();
+        await _app.WaitAsync(_app.QuietTime);
+        return await ReadAsync();
     }
+
+    /// <summary>Makes the reads with which a round ends, and returns what <see cref="RunRoundAsync"/> does.</summary>
+    public Task<string?> ReadAsync() => _reader.ReadAsync();
 }

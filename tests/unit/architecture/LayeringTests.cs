@@ -44,7 +44,7 @@ public sealed class LayeringTests
             "engine/leader", "engine/store", "raft", "server", "wire/api",
         ],
         ["cli"] = ["clients/dotnet/sdk", "engine/calendar", "platform", "wire/api", "wire/shared"],
-        ["jepsen-style"] = ["clients/dotnet/sdk", "tests/blackbox", "tests/nodes", "wire/api"],
+        ["jepsen-style"] = ["clients/dotnet/sdk", "tests/blackbox", "tests/nodes", "tests/production", "wire/api"],
     };
 
     // Libraries with an empty list are used only by tests and benchmarks. Sched.Testing references some libraries
