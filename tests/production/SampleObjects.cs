@@ -5,7 +5,7 @@ using Sched.V1;
 namespace Sched.Tests.Production;
 
 /// <summary>
-/// One object of every kind, in a namespace that has no worker. Nothing in it is due for a month, so every change to
+/// One object of every kind, in a namespace that has no worker. Nothing in it is due for days, so every change to
 /// it is a fault.
 /// </summary>
 /// <param name="admin">A client with the admin role.</param>
@@ -21,7 +21,7 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
     // A job in this queue is finished right after its submission.
     private const string Finished = "finished";
 
-    private static readonly Duration Month = Duration.FromTimeSpan(TimeSpan.FromDays(30));
+    private static readonly Duration Week = Duration.FromTimeSpan(TimeSpan.FromDays(7));
     private static readonly Duration Minute = Duration.FromTimeSpan(TimeSpan.FromMinutes(1));
 
     private readonly JobService.JobServiceClient _jobs = app.JobCalls();
@@ -70,7 +70,7 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
             Retry = new() { MaxAttempts = 5, Delays = { Minute } },
             RunTimeout = Minute,
             Limits = new() { MaxConcurrencyPerKey = 2, Rate = new() { Count = 100, Period = Minute } },
-            Retention = new() { Succeeded = Month },
+            Retention = new() { Succeeded = Week },
             Aging = Minute,
         });
         await queues.PutQueueAsync(new() { Namespace = Namespace, Name = "ordered", Ordering = Ordering.Block });
@@ -87,7 +87,7 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
             NewUnique("unique"),
             new(NewJob("keyed")) { Key = "tenant-1", Priority = 1 },
             new(NewJob("labelled")) { Headers = { ["trace"] = "1" }, Labels = { ["team"] = "shop" } },
-            new(NewJob("delayed")) { Delay = Month, StartDeadline = Minute },
+            new(NewJob("delayed")) { Delay = Week, StartDeadline = Minute },
             new(NewJob("at-most-once")) { Delivery = Delivery.AtMostOnce },
             new(NewJob("chained")) { OnSuccess = NewJob(""), OnDead = NewJob("") },
         ];
@@ -102,7 +102,7 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
         var success = new AckLeaseRequest { Success = ByteString.CopyFromUtf8("42") };
         await RunAsync(new(NewJob("succeeded", Finished)) { OnSuccess = NewJob("") }, success);
         await RunAsync(new(NewJob("dead", Finished)) { Delivery = Delivery.AtMostOnce }, new() { Fail = "Never." });
-        await RunAsync(NewJob("snoozed", Finished), new() { Snooze = Month });
+        await RunAsync(NewJob("snoozed", Finished), new() { Snooze = Week });
         await SubmitAsync(NewJob("cancelled"));
         await _jobs.CancelJobsAsync(new() { Ids = { "cancelled" } });
 
@@ -170,7 +170,7 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
 
     private static ScheduleSpec NewSchedule(string name, ScheduleTimes times)
     {
-        times.Start = Timestamp.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime.Date) + Month;
+        times.Start = Timestamp.FromDateTime(TimeProvider.System.GetUtcNow().UtcDateTime.Date) + Week;
         return new ScheduleSpec { Name = name, Times = times, Job = NewJob("") };
     }
 
@@ -180,7 +180,7 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
     private async Task<SubmitJobResponse> SubmitAsync(JobSpec job) => await _jobs.SubmitJobAsync(new() { Job = job });
 
     private async Task<SubmitJobResponse> SetAsync(string key, string id, long version) =>
-        await _jobs.SetJobAsync(new() { Key = key, Job = new(NewJob(id)) { Delay = Month }, Version = version });
+        await _jobs.SetJobAsync(new() { Key = key, Job = new(NewJob(id)) { Delay = Week }, Version = version });
 
     private async Task RunAsync(JobSpec job, AckLeaseRequest ack)
     {
