@@ -14,7 +14,8 @@ internal sealed class Inventory
     // These fields describe the moment of the read, not the object.
     private static readonly HashSet<string> Momentary =
     [
-        "revision", "wait_reason", "Queue.workers", "Queue.recent", "Batch.rate", "NotificationChannel.waiting",
+        "revision", "wait_reason", "Queue.workers", "Queue.recent", "Job.last_attempt_at", "Batch.rate",
+        "NotificationChannel.waiting",
     ];
 
     private readonly SortedDictionary<string, JsonNode> _objects = new(StringComparer.Ordinal);
@@ -98,39 +99,55 @@ internal sealed class Inventory
         }
     }
 
-    // Every list fits on its first page.
+    // A page can be short, or even empty, although more pages follow.
     private async Task ReadJobsAsync(Sdk.SchedClient admin, string space)
     {
-        var jobs = admin.JobCalls();
-        Add($"audit log of {space}", await admin.Cluster().ListAuditAsync(new() { Namespace = space }));
-        foreach (var queue in (await admin.Queues().ListQueuesAsync(new() { Namespace = space })).Queues)
+        var (jobs, audit) = (admin.JobCalls(), new ListAuditResponse());
+        audit.Events.Add(await PagedList.ReadAsync(
+            new ListAuditRequest { Namespace = space }, page => admin.Cluster().ListAuditAsync(page),
+            static page => page.Events).ToArrayAsync());
+        Add($"audit log of {space}", audit);
+        await foreach (var queue in PagedList.ReadAsync(
+            new ListQueuesRequest { Namespace = space }, page => admin.Queues().ListQueuesAsync(page),
+            static page => page.Queues))
         {
             Add($"queue {space}/{queue.Name}", queue);
         }
 
-        foreach (var batch in (await jobs.ListBatchesAsync(new() { Namespace = space })).Batches)
+        await foreach (var batch in PagedList.ReadAsync(
+            new ListBatchesRequest { Namespace = space }, page => jobs.ListBatchesAsync(page),
+            static page => page.Batches))
         {
             Add($"batch {space}/{batch.Name}", batch);
         }
 
-        foreach (var id in (await jobs.ListJobsAsync(new() { Namespace = space })).Jobs.Select(job => job.Spec.Id))
+        await foreach (var job in PagedList.ReadAsync(
+            new ListJobsRequest { Namespace = space }, page => jobs.ListJobsAsync(page), static page => page.Jobs))
         {
-            Add($"job {space}/{id}", await jobs.GetJobAsync(new() { Namespace = space, Id = id }));
+            Add($"job {space}/{job.Spec.Id}", await jobs.GetJobAsync(new() { Namespace = space, Id = job.Spec.Id }));
         }
     }
 
     private async Task ReadSchedulesAsync(Sdk.SchedClient admin, string space)
     {
         var schedules = admin.ScheduleCalls();
-        Add($"schedule history of {space}", await schedules.ListScheduleChangesAsync(new() { Namespace = space }));
         foreach (var calendar in (await schedules.ListCalendarsAsync(new() { Namespace = space })).Calendars)
         {
             Add($"calendar {space}/{calendar.Spec.Name}", calendar);
         }
 
-        foreach (var name in (await schedules.ListSchedulesAsync(new() { Namespace = space })).Schedules
-            .Select(static schedule => schedule.Spec.Name))
+        await foreach (var change in PagedList.ReadAsync(
+            new ListScheduleChangesRequest { Namespace = space }, page => schedules.ListScheduleChangesAsync(page),
+            static page => page.Changes))
         {
+            Add($"change {change.Change} of {space}/{change.Name}", change);
+        }
+
+        await foreach (var schedule in PagedList.ReadAsync(
+            new ListSchedulesRequest { Namespace = space }, page => schedules.ListSchedulesAsync(page),
+            static page => page.Schedules))
+        {
+            var name = schedule.Spec.Name;
             Add($"schedule {space}/{name}", await schedules.GetScheduleAsync(new() { Namespace = space, Name = name }));
         }
     }
@@ -150,6 +167,6 @@ internal sealed class Inventory
     private void Add(string name, IMessage message)
     {
         ClearMomentary(message);
-        _objects.Add(name, JsonNode.Parse(JsonFormatter.Default.Format(message))!);
+        _objects[name] = JsonNode.Parse(JsonFormatter.Default.Format(message))!;
     }
 }

@@ -13,8 +13,10 @@ public sealed class ProductionClusterTests() : ProductionTest(nodes: 1)
         using var admin = Cluster.NewClient();
         using var app = Cluster.NewClient(Cluster.Tokens.Shop);
         var (shop, workload) = (SampleObjects.Namespace, WorkloadRunner.Namespace);
-        var jobs = await admin.JobCalls().ListJobsAsync(new() { Namespace = workload }, cancellationToken: Stop);
-        var lost = jobs.Jobs.First(static job => job.State == V1.JobState.Succeeded).Spec.Id;
+        var jobs = V1.PagedList.ReadAsync(
+            new V1.ListJobsRequest { Namespace = workload, Filter = new() { States = { V1.JobState.Succeeded } } },
+            page => admin.JobCalls().ListJobsAsync(page, cancellationToken: Stop), static page => page.Jobs);
+        var lost = (await jobs.FirstAsync(Stop)).Spec.Id;
 
         await admin.JobCalls().DeleteJobsAsync(new() { Namespace = workload, Ids = { lost } }, cancellationToken: Stop);
         await app.JobCalls().CancelJobsAsync(new() { Ids = { "at-most-once" } }, cancellationToken: Stop);
