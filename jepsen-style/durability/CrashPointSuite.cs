@@ -112,7 +112,7 @@ internal sealed class CrashPointSuite(string schedd)
             throw new InvalidOperationException($"Before the first crash: {finding}");
         }
 
-        using var client = cluster.NewClient();
+        using var client = new SchedClient(cluster.ClientOptions(cluster.Tokens.Load) with { Timeout = Timeout });
         await SubmitAsync(client, JobsBefore, cancellation);
         await node.StopAsync();
         var log = LogFilesOf(node);
