@@ -61,7 +61,7 @@ internal sealed class RejoinScenario(string schedd) : IGrayScenario
 
         await filler.DisposeAsync();
         var hasCaughtUp = await Eventually.HoldsAsync(
-            () => IsUpToDateAsync(client, unreachable, cancellation), Timeout);
+            () => HasAppliedAsync(client, unreachable, grown, cancellation), Timeout);
         var result = new ScenarioResult(
             isInAlert && leastMb >= ReserveMb / 2 && hasCaughtUp,
             $"{unreachable.Name} rejoined with {FreeMb} MB of free space: at least {leastMb} MB stayed free, {Alert} "
@@ -99,13 +99,10 @@ internal sealed class RejoinScenario(string schedd) : IGrayScenario
         SchedClient client, ProductionNode node, CancellationToken cancellation) =>
         (await FindAsync(client, node, cancellation)).Alerts.Any(static alert => alert.Kind == Alert);
 
-    private static async Task<bool> IsUpToDateAsync(
-        SchedClient client, ProductionNode node, CancellationToken cancellation)
-    {
-        var cluster = await client.ReadClusterAsync(cancellation);
-        var found = cluster.Members.Single(member => member.Name == node.Name);
-        return found.AppliedIndex > 0 && found.AppliedIndex == cluster.Members.Max(static member => member.CommitIndex);
-    }
+    // The workload keeps the log growing. The final check requires the node to have applied all of it.
+    private static async Task<bool> HasAppliedAsync(
+        SchedClient client, ProductionNode node, long index, CancellationToken cancellation) =>
+        (await FindAsync(client, node, cancellation)).AppliedIndex > index;
 
     private static async Task<V1.Member> FindAsync(
         SchedClient client, ProductionNode node, CancellationToken cancellation) =>

@@ -13,12 +13,13 @@ public sealed class ProductionClusterTests() : ProductionTest(nodes: 1)
         using var admin = Cluster.NewClient();
         using var app = Cluster.NewClient(Cluster.Tokens.Shop);
         var (shop, workload) = (SampleObjects.Namespace, WorkloadRunner.Namespace);
-        var jobs = V1.PagedList.ReadAsync(
-            new V1.ListJobsRequest { Namespace = workload, Filter = new() { States = { V1.JobState.Succeeded } } },
-            page => admin.JobCalls().ListJobsAsync(page, cancellationToken: Stop), static page => page.Jobs);
-        var lost = (await jobs.FirstAsync(Stop)).Spec.Id;
 
-        await admin.JobCalls().DeleteJobsAsync(new() { Namespace = workload, Ids = { lost } }, cancellationToken: Stop);
+        // Nothing in the workload's history explains this cancellation.
+        var foreign = new V1.JobSpec { Id = "foreign", Type = "t", Queue = "foreign" };
+        await admin.JobCalls().SubmitJobAsync(new() { Namespace = workload, Job = foreign }, cancellationToken: Stop);
+        await admin.JobCalls().CancelJobsAsync(
+            new() { Namespace = workload, Ids = { foreign.Id } }, cancellationToken: Stop);
+
         await app.JobCalls().CancelJobsAsync(new() { Ids = { "at-most-once" } }, cancellationToken: Stop);
         await app.JobCalls().CloseBatchAsync(new() { Name = "open" }, cancellationToken: Stop);
         await app.ScheduleCalls().DeleteSchedulesAsync(new() { Names = { "declared" } }, cancellationToken: Stop);
@@ -35,8 +36,8 @@ public sealed class ProductionClusterTests() : ProductionTest(nodes: 1)
         var findings = await Cluster.CheckAsync(Stop);
         Assert.All(
             [
-                lost, "job shop/at-most-once", "batch shop/open", "schedule shop/declared", "calendar shop/holidays",
-                "quotas of shop", "token backups", "test notification",
+                foreign.Id, "job shop/at-most-once", "batch shop/open", "schedule shop/declared",
+                "calendar shop/holidays", "quotas of shop", "token backups", "test notification",
             ],
             subject => Assert.Contains(findings, finding => finding.Contains(subject, StringComparison.Ordinal)));
     }
