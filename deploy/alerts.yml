@@ -143,8 +143,8 @@ groups:
           severity: >-
             {{ if eq $labels.kind
             "APPLY_FAILED" "CLOCK_JUMP" "CLUSTER_PAUSED" "CLUSTER_TIME_AHEAD" "DISK_FULL" "LOG_FULL" "MEMORY_FULL"
-            "NAMESPACE_FULL" "QUEUE_FAILING" "QUEUE_STUCK" "QUEUE_WITHOUT_WORKERS" "RECORD_CORRUPT" "RUNS_SKIPPED"
-            "SETTING_UNREADABLE" "TOKEN_UNREADABLE" }}critical{{ else }}warning{{ end }}
+            "NAMESPACE_FULL" "OLD_CLUSTER_RUNNING" "QUEUE_FAILING" "QUEUE_STUCK" "QUEUE_WITHOUT_WORKERS"
+            "RECORD_CORRUPT" "RUNS_SKIPPED" "SETTING_UNREADABLE" "TOKEN_UNREADABLE" }}critical{{ else }}warning{{ end }}
         annotations:
           summary: >-
             Sched cluster {{ $labels.sched_cluster }} has the alert {{ $labels.kind }}

@@ -9,7 +9,8 @@ namespace Sched.Cli.Jobs;
 /// <c>job submit --from --new-ids</c>: submits listed jobs again that were deleted or cancelled since, and prints the
 /// outcome of every line. It never repeats a job that is known to have run, and never replaces another job.
 /// </summary>
-internal sealed class JobRecovery(CommandContext context)
+/// <param name="allowsDuplicateRun">Whether to recover jobs that must not start twice and may have started.</param>
+internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRun)
 {
     private const string Prefix = "again-";
     private const int IdCharsMax = 128;
@@ -19,6 +20,9 @@ internal sealed class JobRecovery(CommandContext context)
     private const string IsSkipped = "skipped";
     private const string IsRejected = "rejected";
     private const string IsUnknown = "unknown";
+
+    // The queues whose jobs have one attempt by default.
+    private HashSet<string>? _singleAttemptQueues;
 
     private sealed record Outcome(string Kind, string Reason, string Message);
 
@@ -32,6 +36,13 @@ internal sealed class JobRecovery(CommandContext context)
     public async Task<(JobLine Line, SubmitResult Result)[]> SubmitAsync(
         IReadOnlyList<JobLine> lines, CancellationToken stop)
     {
+        // This needs the read role, without which the jobs of other API tokens would seem to be gone.
+        _singleAttemptQueues ??=
+        [
+            .. from queue in await context.CallAsync(client => client.Admin.ListQueuesAsync(stop))
+               where queue.Retry?.MaxAttempts == 1
+               select queue.Name,
+        ];
         var originals = await Task.WhenAll(lines.Select(line => FindAsync(line.Job.Id, stop)));
         var skips = lines.Zip(originals, WhySkip).ToArray();
         var sent = lines.Where((_, i) => skips[i] is null).ToArray();
@@ -46,7 +57,7 @@ internal sealed class JobRecovery(CommandContext context)
         return [.. sent.Zip(results)];
     }
 
-    private static Outcome? WhySkip(JobLine line, JobInfo? original) => original switch
+    private Outcome? WhySkip(JobLine line, JobInfo? original) => original switch
     {
         _ when line.State > JobState.Leased =>
             new(IsSkipped, "HAD_FINISHED", $"It was already {NameOf(line.State)} when it was listed."),
@@ -55,11 +66,16 @@ internal sealed class JobRecovery(CommandContext context)
             new(IsSkipped, "FINISHED_SINCE", $"It has since become {NameOf(original.State)}."),
         { ReplacedBy.Length: > 0 } =>
             new(IsSkipped, "REPLACED", $"Job '{original.ReplacedBy}' has replaced it under its unique key."),
-        _ when line.Job.Delivery == Delivery.AtMostOnce
-            && (line.State == JobState.Leased || original?.Attempts > line.Attempts) =>
-            new(IsSkipped, "MAY_HAVE_RUN", "It is AT_MOST_ONCE, and a worker has had it."),
+        _ when !allowsDuplicateRun && MustNotStartTwice(line.Job)
+            && (original is null || line.State == JobState.Leased || original.Attempts > line.Attempts) =>
+            new(IsSkipped, "MAY_HAVE_RUN", "It must not start twice, and "
+                + (original is null ? "the cluster no longer knows whether it ran" : "a worker has had it")
+                + ". To recover it, add --allow-duplicate-run."),
         _ => null,
     };
+
+    private bool MustNotStartTwice(JobRequest job) => job.Delivery == Delivery.AtMostOnce
+        || job.Retry?.MaxAttempts == 1 || _singleAttemptQueues!.Contains(job.Queue);
 
     // The cluster already has the listed version of a unique key, and would ignore it. And a job that holds the key now
     // may be newer than the listed job, so it must not be replaced.

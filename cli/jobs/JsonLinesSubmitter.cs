@@ -9,7 +9,7 @@ namespace Sched.Cli.Jobs;
 /// Submits one job per line of a file or pipe. A file is validated in full before the first job is sent. Lines from a
 /// pipe are sent soon after they arrive.
 /// </summary>
-internal sealed class JsonLinesSubmitter(CommandContext commandContext, string from, bool isAgain)
+internal sealed class JsonLinesSubmitter(CommandContext commandContext, string from, JobRecovery? recovery)
 {
     private const int LinesPerRound = 4_000;
     private const int WarningsMax = 20;
@@ -18,7 +18,6 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private static readonly TimeSpan WaitMax = TimeSpan.FromMilliseconds(50);
 
     private readonly List<JobLine> _round = [];
-    private readonly JobRecovery? _recovery = isAgain ? new(commandContext) : null;
     private readonly string _name = InputFile.NameOf(from);
     private Task _sendBy = Task.CompletedTask;
     private int _taken;
@@ -38,7 +37,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     // The line of the first job that was rejected for any reason, or whose outcome is unknown.
     private int? _firstFailedLine;
 
-    private int Rejected => _recovery?.Rejected ?? _rejected;
+    private int Rejected => recovery?.Rejected ?? _rejected;
 
     public async Task<int> RunAsync(CancellationToken stop)
     {
@@ -136,7 +135,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
         try
         {
-            foreach (var (line, result) in await (_recovery?.SubmitAsync(_round, stop) ?? SubmitRoundAsync(stop)))
+            foreach (var (line, result) in await (recovery?.SubmitAsync(_round, stop) ?? SubmitRoundAsync(stop)))
             {
                 Tally(line.Number, line.Job, result);
             }
@@ -182,7 +181,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             }
         }
 
-        if (_recovery is null && commandContext.Printer.IsJson)
+        if (recovery is null && commandContext.Printer.IsJson)
         {
             commandContext.Environment.Out.WriteLine(result.Job is { } taken
                 ? Printer.Line(SubmitCommand.ToMessage(taken))
@@ -192,7 +191,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
     private void Warn(int line, SubmitResult result, bool isFirst)
     {
-        if (isFirst && _recovery is null && !commandContext.Printer.IsJson)
+        if (isFirst && recovery is null && !commandContext.Printer.IsJson)
         {
             commandContext.Environment.Error.WriteLine(
                 $"{_name}, line {line}: job '{result.Id}': {ErrorReport.Of(result.Error!)}");
@@ -209,10 +208,10 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
 
     private JsonObject SummaryAsJson()
     {
-        var summary = _recovery is null
+        var summary = recovery is null
             ? new JsonObject { ["submitted"] = _taken, ["duplicates"] = _duplicates }
-            : new JsonObject { ["created"] = _recovery.Created };
-        summary["skipped"] = _recovery?.Skipped ?? _skipped;
+            : new JsonObject { ["created"] = recovery.Created };
+        summary["skipped"] = recovery?.Skipped ?? _skipped;
         summary["rejected"] = Rejected;
         summary["unknown"] = _unknown;
         summary["resume_from_line"] = _resumeLine;
@@ -229,16 +228,16 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
             return;
         }
 
-        if (_recovery is null && _rejected > WarningsMax)
+        if (recovery is null && _rejected > WarningsMax)
         {
             error.WriteLine($"... and {Count(_rejected - WarningsMax)} more.");
         }
 
-        error.WriteLine(_recovery is null
+        error.WriteLine(recovery is null
             ? $"Submitted {Count(_taken, "job")} ({Count(_duplicates)} already existed), {Count(Rejected)} rejected."
-            : $"Created {Count(_recovery.Created, "job")}, {Count(_recovery.Skipped)} skipped, {Count(Rejected)} "
+            : $"Created {Count(recovery.Created, "job")}, {Count(recovery.Skipped)} skipped, {Count(Rejected)} "
                 + "rejected.");
-        if (_recovery is null && _skipped > 0)
+        if (recovery is null && _skipped > 0)
         {
             error.WriteLine(
                 $"Skipped {Count(_skipped, "job")} whose unique key is taken, or has the same or a higher version.");
@@ -276,7 +275,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
         try
         {
             var job = JobJsonParser.Parse(text, commandContext.Namespace);
-            var (state, attempts) = _recovery is null ? default : JobJsonParser.ProgressOf(text);
+            var (state, attempts) = recovery is null ? default : JobJsonParser.ProgressOf(text);
             return new JobLine(line, job, state, attempts);
         }
         catch (UsageException error)
@@ -288,7 +287,7 @@ internal sealed class JsonLinesSubmitter(CommandContext commandContext, string f
     private async Task WithProgressAsync(int? total, Func<Action<int>, Task> work)
     {
         // A recovery prints every line, which would tear a progress bar.
-        if (!commandContext.Environment.IsErrorTerminal || commandContext.Printer.IsJson || _recovery is not null)
+        if (!commandContext.Environment.IsErrorTerminal || commandContext.Printer.IsJson || recovery is not null)
         {
             await work(static _ => { });
             return;

@@ -21,6 +21,11 @@ internal sealed class SubmitCommand
             + "or rejected.",
     };
 
+    private readonly Option<bool> _allowDuplicateRun = new("--allow-duplicate-run")
+    {
+        Description = "With --new-ids: also submit at-most-once and single-attempt jobs that may have run.",
+    };
+
     private readonly Option<string?> _type = new("--type", "-t")
     {
         Description = "The job type, which selects the handler.",
@@ -107,7 +112,7 @@ internal sealed class SubmitCommand
         {
             key,
         };
-        command.AddOptions(options.All().Except([options._from, options._again, .. options._policies.OfUniqueKey]));
+        command.AddOptions(options.All().Except([.. options.OfMany, .. options._policies.OfUniqueKey]));
         command.SetAction(globals, environment, (context, parsed, stop) =>
         {
             var unique = new UniqueKey { Key = parsed.GetValue(key)!, OnConflict = UniqueConflict.Latest };
@@ -123,8 +128,10 @@ internal sealed class SubmitCommand
     private IEnumerable<Option> All() =>
     [
         _type, _id, _queue, _key, _due, _priority, _payload.Text, _payload.File, _header, _label, _runbook, _batch,
-        .. _policies.All, _wait, _from, _again,
+        .. _policies.All, _wait, .. OfMany,
     ];
+
+    private Option[] OfMany => [_from, _again, _allowDuplicateRun];
 
     private static async Task<int> SubmitOneAsync(
         CommandContext context, JobRequest request, bool waits, CancellationToken stop)
@@ -173,14 +180,17 @@ internal sealed class SubmitCommand
 
     private async Task<int> SubmitManyAsync(CommandContext context, string from, CancellationToken stop)
     {
-        var alone = All().Except([_from, _again]).FirstOrDefault(
+        var alone = All().Except(OfMany).FirstOrDefault(
             option => context.Parsed.GetResult(option) is { Implicit: false });
         if (alone is not null)
         {
             throw new UsageException($"{alone.Name} cannot be combined with --from. Set it in the JSON lines.");
         }
 
-        return await new JsonLinesSubmitter(context, from, context.Parsed.GetValue(_again)).RunAsync(stop);
+        var recovery = context.Parsed.GetValue(_again)
+            ? new JobRecovery(context, context.Parsed.GetValue(_allowDuplicateRun))
+            : null;
+        return await new JsonLinesSubmitter(context, from, recovery).RunAsync(stop);
     }
 
     private JobRequest Read(ParseResult parsed, CliEnvironment environment)

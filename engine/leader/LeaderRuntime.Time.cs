@@ -74,7 +74,12 @@ public sealed partial class LeaderRuntime
         await WhenServingAsync();
         _clock.Note(agreed.OffsetTicks);
         _clock.Follow(agreed);
-        return await _lanes.ProposeAsync(caller, new ResumeCluster(Math.Max(_clock.RightMs(), _clock.RequestMs())));
+        var toMs = Math.Max(_clock.RightMs(), _clock.RequestMs());
+        var resumed = await _lanes.ProposeAsync(caller, new ResumeCluster(toMs));
+
+        // The timer for the next due job was set while the clock stood still.
+        _timeAdvancer.LookAgain();
+        return resumed;
     }
 
     private bool IsFarAhead => _clock.Error < -ClusterTime.HalfSpeedMax;

@@ -3,7 +3,9 @@ using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server.Health;
 using Sched.Server.Membership;
+using Sched.Server.Peers;
 using Sched.Server.Platform;
+using Sched.Server.Tls;
 
 namespace Sched.Server.Auth;
 
@@ -11,7 +13,7 @@ namespace Sched.Server.Auth;
 /// Re-encrypts the <see cref="EncryptedSettings"/> with the current cluster secret, and raises an alert for settings
 /// that it cannot decrypt. Runs only on the leader, also while a restored cluster is paused.
 /// </summary>
-internal sealed class EncryptedSettingsMonitor(Replica node)
+internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -44,7 +46,7 @@ internal sealed class EncryptedSettingsMonitor(Replica node)
         }
 
         // A setting that was stored without a secret can be too large to encrypt.
-        puts.RemoveAll(static put => put.Value.Length > Limits.SettingBytesMax);
+        puts.RemoveAll(put => put.Value.Length > Limits.SettingBytesMax || !IsKnownToMajority(encryptor));
         try
         {
             await node.Scheduler.RunAsync(() => ProposeAsync(puts)).WaitAsync(token);
@@ -60,6 +62,11 @@ internal sealed class EncryptedSettingsMonitor(Replica node)
             NodeAlerts.SettingUnreadable,
             RequiredSecrets.Describe(unreadable) is { } text ? $"Some settings cannot be decrypted. {text}" : null);
     }
+
+    // A wrong secret file on the leader must not make the settings unreadable for all other members.
+    private bool IsKnownToMajority(SecretEncryptor encryptor) => encryptor.Keys is not [var key, ..]
+        || peers.Others.Count(link => link.Report?.SecretFingerprints.Contains(key.Fingerprint) == true)
+            >= peers.Members.Count / 2;
 
     private async Task ProposeAsync(List<PutSetting> puts)
     {

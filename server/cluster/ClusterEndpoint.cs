@@ -6,6 +6,7 @@ using Sched.Engine;
 using Sched.Leader;
 using Sched.Raft;
 using Sched.Server.Auth;
+using Sched.Server.Health;
 using Sched.Server.Membership;
 using Sched.Server.Monitors;
 using Sched.Server.Peers;
@@ -250,12 +251,21 @@ internal sealed partial class ClusterEndpoint(
             ? null
             : NoClockQuorum(" on the time that was confirmed"));
 
-    // Startup has checked this too, but an old node may have come back since.
+    // Startup has checked this too, but an old node may have come back since. Only the restored node knows the old
+    // members, so another leader relies on that node's alert.
     private async Task ThrowIfOldClusterRunsAsync(CancellationToken token)
     {
-        if (node.Runtime.IsPaused && OldCluster is not null && await OldCluster.FindAsync(token) is { } old)
+        if (!node.Runtime.IsPaused)
         {
-            throw OldClusterRunning(old.Name, $"{old.Peer}").ToException();
+            return;
+        }
+
+        var alert = peers.Others.Where(static link => link.IsReachable).SelectMany(static link => link.Report!.Alerts)
+            .FirstOrDefault(static alert => alert.Kind == NodeAlerts.OldClusterRunning);
+        ThrowIf(alert is null ? null : CannotResume(alert.Message));
+        if (OldCluster is not null && await OldCluster.FindAsync(token) is { } old)
+        {
+            throw CannotResume(OldClusterDetector.Describe(old)).ToException();
         }
     }
 

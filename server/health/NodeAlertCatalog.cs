@@ -15,6 +15,7 @@ internal static class NodeAlertCatalog
     [
         (NoLeader, Critical, $"{Accepted} Workers stop their jobs when their sessions expire.", ShowNodes),
         (ClusterPaused, Critical, "No jobs are lost; they remain queued.", "schedctl cluster resume"),
+        (OldClusterRunning, Critical, "", ShowNodes),
         (ApplyFailed, Critical, Accepted, ShowNodes),
         (DiskFull, Critical, Accepted, ShowNodes),
         (MemoryFull, Critical, Accepted, ShowNodes),

@@ -134,6 +134,13 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     public const string RedundancyLow = "REDUNDANCY_LOW";
 
     /// <summary>
+    /// This cluster was created by a restore or by <c>force-quorum</c>, and a node of the old cluster is running. If
+    /// the old nodes have a quorum, both clusters run the same jobs. A paused cluster does not resume meanwhile.
+    /// </summary>
+    /// <remarks>Stop all old nodes, and empty their data directories.</remarks>
+    public const string OldClusterRunning = "OLD_CLUSTER_RUNNING";
+
+    /// <summary>
     /// This node must download a checkpoint but lacks the disk space, so it stores no new log entries. It deletes its
     /// own state first if that helps and the other nodes form a majority.
     /// </summary>

@@ -94,6 +94,7 @@ internal sealed class NodeReportBuilder(
             UntrustedClockJumpMs = (long)status.UntrustedClockJump.TotalMilliseconds,
             NeedsTokens = node.Settings.NeedsTokens,
             IsCertificateExpired = Keys is { HaveEnded: true },
+            SecretFingerprints = { Keys?.Tls?.Keys.SettingsKeys.Select(static key => key.Fingerprint) ?? [] },
             Members = { Bootstrapper.MembersOf(node.Settings) },
             RaftAddress = node.Settings.Own.Raft.ToString(),
             PeerAddress = node.Settings.Own.Peer.ToString(),

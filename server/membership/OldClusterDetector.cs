@@ -1,5 +1,7 @@
 using Grpc.Core;
+using Sched.Server.Health;
 using Sched.Server.Peers;
+using Sched.Server.Platform;
 using Sched.Server.Settings;
 using Sched.Server.Storage;
 using Sched.V1;
@@ -15,22 +17,46 @@ internal sealed class OldClusterDetector(
 {
     // Generous for a busy node, but below the 5 s client timeout. An unreachable node fails at the connect timeout.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    public static string Describe(MemberAddress old) =>
+        $"'{old.Name}' at {old.Peer} runs in the old cluster, so jobs could run in both. Stop all old nodes and empty "
+        + "their directories.";
 
     /// <summary>
     /// Returns a node that runs in another cluster, or null. Asks the old cluster's members, the configured members,
     /// and any node that has taken this node for a member, because it may have joined after the backup.
     /// </summary>
-    public async Task<MemberAddress?> FindAsync(CancellationToken token)
+    public async Task<MemberAddress?> FindAsync(CancellationToken token) =>
+        await FindAsync(await search.LookUpAsync(), peers.IsOtherCluster, token);
+
+    /// <summary>
+    /// Raises an alert while a node of the previous cluster runs. A node of any other cluster does not count, because
+    /// that cluster could be this one's successor.
+    /// </summary>
+    public PeriodicTask NewLoop(NodeAlerts alerts) => new(
+        Interval,
+        async token => alerts.Set(
+            NodeAlerts.OldClusterRunning,
+            directory.PreviousClusterId is { } previous
+            && await FindAsync([], id => id == previous.ToString(), token) is { } old
+                ? Describe(old)
+                : null),
+        node.Loggers.CreateLogger<OldClusterDetector>());
+
+    private async Task<MemberAddress?> FindAsync(
+        IEnumerable<MemberAddress> configured, Func<string, bool> isOld, CancellationToken token)
     {
-        MemberAddress?[] candidates = [.. directory.OldMembers, .. await search.LookUpAsync(), peers.ForeignCaller];
+        MemberAddress?[] candidates = [.. directory.OldMembers, .. configured, peers.ForeignCaller];
         var found = await Task.WhenAll(candidates.OfType<MemberAddress>()
             .Where(member => member.IsKnown && !member.Peer.Equals(node.Settings.Own.Peer))
             .DistinctBy(static member => member.Peer)
-            .Select(async member => await IsInOtherClusterAsync(member, token) ? member : null));
+            .Select(async member => isOld(await ClusterIdOfAsync(member, token)) ? member : null));
         return Array.Find(found, static member => member is not null);
     }
 
-    private async Task<bool> IsInOtherClusterAsync(MemberAddress member, CancellationToken token)
+    // Empty if the node is unreachable or has no cluster.
+    private async Task<string> ClusterIdOfAsync(MemberAddress member, CancellationToken token)
     {
         using var link = peers.Connect(member);
         using var limit = new CallTimeout(Timeout, node.Time, token);
@@ -38,12 +64,12 @@ internal sealed class OldClusterDetector(
         {
             var report = await new PeerService.PeerServiceClient(link.Invoker).AnnounceAsync(
                 reports.Make(), cancellationToken: limit.Token);
-            return peers.IsOtherCluster(report.ClusterId);
+            return report.ClusterId;
         }
         catch (RpcException)
         {
             token.ThrowIfCancellationRequested();
-            return false;
+            return "";
         }
     }
 }

@@ -311,11 +311,8 @@ internal static class ApiErrors
         "This backup was opened with --dev for inspection, so no jobs run here. To restore it, run: "
         + "schedd restore FILE --data-dir DIR.");
 
-    public static ApiError OldClusterRunning(string member, string address) => new(
-        StatusCode.FailedPrecondition, ErrorReason.InvalidState,
-        $"The cluster cannot resume while '{member}' at {address} runs in another cluster, because jobs would run in "
-        + "both. Stop all old nodes and empty their directories.",
-        ("member", member));
+    public static ApiError CannotResume(string why) =>
+        new(StatusCode.FailedPrecondition, ErrorReason.InvalidState, $"The cluster cannot resume. {why}");
 
     public static ApiError ClusterPaused() => new(
         StatusCode.Unavailable, ErrorReason.ClusterPaused,

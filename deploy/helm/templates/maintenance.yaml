@@ -1,3 +1,6 @@
+{{- if and .Values.maintenance.enabled .Values.restore.file }}
+{{- fail "restore.file is set, and maintenance.enabled is true. Remove the maintenance values." }}
+{{- end }}
 {{- with .Values.maintenance }}
 {{- if .command }}
 {{- $name := include "sched.name" $ }}

@@ -123,14 +123,14 @@ internal sealed class BatchHandler(
             Seq = runs.NextSeq(),
             Id = asked.Id,
             Namespace = space.Number,
-            SubmittedMs = entry.ClockMs,
+            SubmittedMs = entry.RequestMs,
             Spec = asked.Spec,
         };
         reads.Put(in record);
         batches.Add(new BatchState(record.Seq, space.Number, name, asked.ContentHash)
         {
             OpenedBy = entry.Caller,
-            OpenedMs = entry.ClockMs,
+            OpenedMs = entry.RequestMs,
             HasCommand = open.HasCommand,
             OnFinish = BatchFollowUp.Of(onFinishBytes > 0, onFinishBytes),
             OnSuccess = BatchFollowUp.Of(onSuccessBytes > 0, onSuccessBytes),
@@ -144,7 +144,7 @@ internal sealed class BatchHandler(
         batches.Add(new BatchState(open.Run, space.Number, name, open.Batch.ContentHash)
         {
             OpenedBy = entry.Caller,
-            OpenedMs = entry.ClockMs,
+            OpenedMs = entry.RequestMs,
             HasCommand = open.HasCommand,
             FirstJob = open.Run,
             FirstQueue = queues[terms.Queue].Name,

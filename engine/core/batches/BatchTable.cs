@@ -71,7 +71,7 @@ internal sealed partial class BatchTable : IDisposable
     {
         Members.Add(batch, seq, isFollowUp);
         batch.LastJob = seq;
-        batch.AddedMs = isFollowUp ? batch.AddedMs : _entry.ClockMs;
+        batch.AddedMs = isFollowUp ? batch.AddedMs : _entry.RequestMs;
         if (batch.FirstJob == 0)
         {
             (batch.FirstJob, batch.FirstQueue) = (seq, queue);

@@ -94,7 +94,7 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
         // The change may give a completed schedule new occurrences, but not in the past.
         if (row is { IsExhausted: true, Armed: 0, MovesOccurrences: false })
         {
-            row.KnownMs = Math.Max(row.KnownMs, entry.ClockMs);
+            row.KnownMs = Math.Max(row.KnownMs, entry.RequestMs);
         }
 
         schedules.Disarm(slot);

@@ -105,7 +105,7 @@ internal sealed class OccurrencePlanHandler(
         if (step.Skipped is { } skipped)
         {
             if (skipped.FirstMs <= lastMs || skipped.LastMs < skipped.FirstMs
-                || (skipped.LastMs > entry.ClockMs && !row.MovesOccurrences))
+                || (skipped.LastMs > Math.Max(entry.ClockMs, row.PausedUntilMs) && !row.MovesOccurrences))
             {
                 return false;
             }

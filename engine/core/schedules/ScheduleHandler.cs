@@ -121,7 +121,7 @@ internal sealed partial class ScheduleHandler(
 
         if (!catchesUp && !row.CatchesUp && !row.IsBackfill)
         {
-            row.PausedUntilMs = entry.ClockMs;
+            row.PausedUntilMs = entry.RequestMs;
             schedules.Waiting.DropAll(ref row, ScheduleOutcome.SkippedPaused, entry.ClockMs);
         }
 

@@ -139,6 +139,9 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         }
     }
 
+    /// <summary>Keeps a later change during the cluster's pause from planning times before the creation.</summary>
+    public void NoteCreatedDuringPause(ref ScheduleRow row) => Change(ref row).ProcessedMs = entry.RequestMs;
+
     public void NoteFailure(ref ScheduleRow row) => Change(ref row).FailedMs = entry.ClockMs;
 
     /// <summary>

@@ -88,6 +88,11 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         row.NewestEnd = Changes.NewestEndOf(name);
         _slots.Add(seq, slot);
         _names.Add(name, slot);
+        if (_entry.RequestMs > _entry.ClockMs && !row.IsBackfill)
+        {
+            History.NoteCreatedDuringPause(ref row);
+        }
+
         return slot;
     }
 

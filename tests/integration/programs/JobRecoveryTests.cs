@@ -36,8 +36,8 @@ public sealed class JobRecoveryTests
         [
             "b/member created LEFT_BATCH", "dead skipped HAD_FINISHED", "done skipped FINISHED_SINCE",
             "kept skipped STILL_EXISTS", "keyed created RECOVERED", "leased skipped MAY_HAVE_RUN",
-            "plain created RECOVERED", "replaced skipped REPLACED", "started skipped MAY_HAVE_RUN",
-            "taken skipped KEY_TAKEN", $"{LongId} created RECOVERED",
+            "plain created RECOVERED", "replaced skipped REPLACED", "single skipped MAY_HAVE_RUN",
+            "started skipped MAY_HAVE_RUN", "taken skipped KEY_TAKEN", $"{LongId} created RECOVERED",
         ];
         Assert.Equal(expected, outcomes);
         Assert.Equal(0, code);
@@ -74,7 +74,7 @@ public sealed class JobRecoveryTests
         (string Id, string Fields)[] jobs =
         [
             ("plain", ""), (LongId, ""), ("kept", ""), ("done", ""), ("member", ",'batch':'b'"),
-            ("dead", Once), ("leased", Once), ("started", Once),
+            ("dead", Once), ("leased", Once), ("started", Once), ("single", ",'retry':{'max_attempts':1}"),
             ("keyed", Key("keyed", 5)), ("replaced", Key("replaced", 5)), ("taken", Key("taken", 5)),
         ];
         foreach (var (id, fields) in jobs)
@@ -89,9 +89,10 @@ public sealed class JobRecoveryTests
     // What happens between the backup and the recovery.
     private static async Task ChangeAsync(ScheddNode node, JsonApi api)
     {
-        await api.MustAsync($"POST /v1/leases/{await LeaseAsync(api, "done")}", "{'done':''}");
+        await api.MustAsync($"POST /v1/leases/{await LeaseAsync(api, "done")}", "{'success':''}");
         await LeaseAsync(api, "started");
-        await RunAsync(node.Address, "job", "cancel", "leased", "started", "--force");
+        await LeaseAsync(api, "single");
+        await RunAsync(node.Address, "job", "cancel", "leased", "started", "single", "--force");
         await node.Api.DeleteJobsAsync("plain", LongId, "b/member", "dead", "keyed", "taken");
         await SubmitAsync(api, "newer", Key("replaced", 6));
         await SubmitAsync(api, "newest", Key("taken", 6));

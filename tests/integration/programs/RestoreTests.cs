@@ -66,6 +66,29 @@ public sealed class RestoreTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Scheduled")]
+    public async Task A_leader_that_was_added_later_does_not_resume_while_an_old_node_is_back()
+    {
+        var (first, old) = (await StartFirstAsync(), await JoinAsync(1));
+        await MustRunAsync(first, "backup", Backup);
+        Array.ForEach([first, old], static node => node.Process.Kill());
+        await RestoreAsync(first);
+        await ServesAsync(first);
+        var added = await JoinAsync(2);
+        await MustRunAsync(first, "cluster", "transfer", added.Name);
+
+        old.Start(SettingsOf(old));
+        await Eventually.HoldsAsync(
+            async () => (await added.Api.ListAlertsAsync()).Alerts.Any(static it => it.Kind == "OLD_CLUSTER_RUNNING"),
+            "the leader knows of the old node");
+
+        MessageAssert.Has((await RunAsync(added, "cluster", "resume", "--yes")).Error, "INVALID_STATE", old.Name);
+        old.Process.Kill();
+        await Eventually.HoldsAsync(
+            async () => (await RunAsync(added, "cluster", "resume", "--yes")).ExitCode == 0, "the cluster resumes");
+    }
+
+    [Fact]
     public async Task A_node_obeys_no_request_of_another_cluster()
     {
         var node = await StartFirstAsync();
@@ -153,6 +176,8 @@ public sealed class RestoreTests : IDisposable
         await AckAsync(api, "requeued", "{'fail':'no'}");
         await MustRunAsync(
             node, "schedule", "put", "s", "--cron", "@yearly", "--type", "t", "--queue", "s", "--max-age", "1h");
+        await PutScheduleAsync(node, "paused", "1s");
+        await MustRunAsync(node, "schedule", "pause", "paused");
         await MustRunAsync(node, "backup", Backup);
         node.Process.Kill();
         await File.WriteAllTextAsync(_cluster.PathOf("clock"), "7200", Cancellation);
@@ -165,7 +190,10 @@ public sealed class RestoreTests : IDisposable
         await api.MustAsync("POST /v1/jobs", "{'id':'urgent','type':'t','start_deadline':'1h'}");
         await api.MustAsync("POST /v1/jobs", $"{{'id':'aged','type':'t','queue':'aged',{Aged}}}");
         await MustRunAsync(node, "job", "requeue", "requeued");
-        await MustRunAsync(node, "schedule", "put", "new", "--cron", "* * * * *", "--type", "t", "--queue", "new");
+        await PutScheduleAsync(node, "new", "1s");
+        await PutScheduleAsync(node, "changed", "365d");
+        await PutScheduleAsync(node, "changed", "1s");
+        await MustRunAsync(node, "schedule", "resume", "paused");
         var triggered = (await node.Api.TriggerAsync("s", "once")).Id;
         await MustRunAsync(node, "cluster", "resume", "--yes");
         foreach (var queue in (string[])["s", "aged", "requeued"])
@@ -176,10 +204,20 @@ public sealed class RestoreTests : IDisposable
         var jobs = await Task.WhenAll(((string[])["urgent", triggered, "aged", "requeued"]).Select(node.Api.GetAsync));
         Assert.All(jobs, static job => Assert.True(job.State is JobState.Ready or JobState.Scheduled, $"{job}"));
         Assert.All(jobs[..3], job => Assert.True(job.SubmittedAt.ToDateTimeOffset() >= realTime, $"{job}"));
-        Assert.All(
-            (await node.Api.GetScheduleAsync("new")).RecentRuns,
-            run => Assert.True(run.First.ToDateTimeOffset() >= realTime, $"{run}"));
+        foreach (var name in (string[])["new", "changed", "paused"])
+        {
+            await Eventually.HoldsAsync(
+                async () => (await node.Api.GetScheduleAsync(name)).RecentRuns.Any(static run => run.JobId != ""),
+                $"{name} has fired");
+            Assert.All(
+                (await node.Api.GetScheduleAsync(name)).RecentRuns.Where(
+                    static run => run.Outcome != OccurrenceOutcome.SkippedPaused),
+                run => Assert.True(run.First.ToDateTimeOffset() >= realTime, $"{name}: {run}"));
+        }
     }
+
+    private static Task PutScheduleAsync(ScheddNode node, string name, string interval) =>
+        MustRunAsync(node, "schedule", "put", name, "--every", interval, "--type", "t", "--queue", name);
 
     private static async Task AckAsync(JsonApi api, string queue, string ack)
     {

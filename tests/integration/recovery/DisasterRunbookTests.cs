@@ -67,6 +67,36 @@ public sealed class DisasterRunbookTests() : ProductionTest(nodes: 3)
     }
 
     [Fact]
+    public async Task A_deleted_job_returns_to_its_application_and_a_job_of_another_token_is_not_doubled()
+    {
+        using var app = Cluster.NewClient(Cluster.Tokens.Load);
+        using var admin = Cluster.NewClient();
+        await app.SetAsync("reminder", new JobRequest { Id = "keyed", Type = "t", Queue = "mail" }, Stop);
+        await admin.SubmitAsync(new JobRequest { Id = "foreign", Type = "t", Queue = "mail" }, Stop);
+        var backup = await BackUpAsync();
+        await admin.DeleteAsync("keyed", Stop);
+        await ExportAsync(backup, "mail");
+        var created = await Cluster.Nodes[0].SchedctlAsync(
+            "token", "create", "load", "--role", "submit", "--role", "read");
+
+        MessageAssert.Has((await RecoverAsync(Cluster.Tokens.Load)).Error, "PERMISSION_DENIED");
+        var recovered = await RecoverAsync(created.Out.Trim());
+
+        MessageAssert.HasLine(recovered.Out, "keyed", "RECOVERED");
+        MessageAssert.HasLine(recovered.Out, "foreign", "STILL_EXISTS");
+        await app.SetAsync("reminder", new JobRequest { Id = "newer", Type = "t", Queue = "mail" }, Stop);
+        Assert.Equal("newer", (await app.GetAsync("again-keyed", Stop)).ReplacedBy);
+
+        async Task<ProcessResult> RecoverAsync(string token)
+        {
+            using var submit = new RunningProgram(
+                Checkout.Schedctl, ["job", "submit", "--from", $"{backup}.jsonl", "--new-ids"],
+                string.Join(',', Cluster.Endpoints), null, ("SCHED_TOKEN", token), ("SCHED_CA_FILE", Cluster.CaFile));
+            return await submit.EndAsync();
+        }
+    }
+
+    [Fact]
     public async Task Lowering_the_term_on_all_nodes_loses_nothing()
     {
         await Task.WhenAll(Cluster.Nodes.Select(static node => node.StopAsync()));
@@ -75,6 +105,18 @@ public sealed class DisasterRunbookTests() : ProductionTest(nodes: 3)
 
         Cluster.Nodes.ToList().ForEach(static node => node.Start());
         await CheckAsync();
+    }
+
+    private static async Task ExportAsync(string backup, string queue)
+    {
+        var address = $"127.0.0.1:{Ports.Hold()}";
+        using var opened = new RunningProgram(Checkout.Schedd, ["restore", backup, "--dev", "--api", address]);
+        await opened.WaitForOutputAsync(address);
+        using var list = new RunningProgram(
+            Checkout.Schedctl, ["job", "list", "--queue", queue, "-o", "json"], $"http://{address}");
+        await File.WriteAllTextAsync($"{backup}.jsonl", (await list.EndAsync()).Out, Stop);
+        opened.Signal(UnixSignal.Terminate);
+        await opened.EndAsync();
     }
 
     private async Task<string> BackUpAsync()

@@ -28,7 +28,8 @@ public sealed class MaintenanceRunbookTests() : ProductionTest(nodes: 3)
         }
 
         node.Start();
-        await Cluster.Nodes[1].SchedctlAsync("cluster", "replace", node.Name);
+        await Cluster.Nodes[1].SchedctlAsync(
+            ["cluster", "replace", node.Name, .. hasNewAddress && number == 0 ? [node.Membership] : (string[])[]]);
 
         await CheckAsync();
     }

@@ -30,8 +30,7 @@ public sealed class SecretRotationTests
 
         Assert.True(await HasSettingsAsync(cluster[0]));
         await Eventually.HoldsAsync(
-            async () => await RestoreAsync(await BackUpAsync(cluster), cluster.PathOf($"{Guid.NewGuid()}")) is var text
-                && MessageData.Has(text, FingerprintOf(_new)) && !MessageData.Has(text, FingerprintOf(_old)),
+            async () => await NeedsAsync(cluster, _new) && !await NeedsAsync(cluster, _old),
             "a backup needs only the new secret");
         Assert.False(cluster[0].Process.HasLogged(LogEvent.AlertRaised, Unreadable));
     }
@@ -51,6 +50,24 @@ public sealed class SecretRotationTests
 
         await cluster.LeadAsync("n1");
         Assert.True(await HasSettingsAsync(cluster[0]));
+    }
+
+    [Fact]
+    public async Task A_wrong_secret_on_the_leader_alone_is_not_used_for_the_settings()
+    {
+        using var cluster = await StartAsync(3);
+        var (leader, own) = (cluster[0], cluster.PathOf("own-secret"));
+        ScheddCluster.WritePrivate(own, _old);
+        leader.Start([.. cluster.Members, "--secret-file", own]);
+        await cluster.LeadAsync("n1");
+
+        ScheddCluster.WritePrivate(own, _new, _old);
+        await leader.Process.LogsAsync(LogEvent.KeysReloaded);
+
+        await Eventually.NeverHoldsAsync(() => NeedsAsync(cluster, _new), TimeSpan.FromSeconds(3));
+        leader.Process.Kill();
+        await cluster.LeadAsync("n2");
+        Assert.True(await HasSettingsAsync(cluster[1]));
     }
 
     [Fact]
@@ -130,6 +147,10 @@ public sealed class SecretRotationTests
             .GetDashboardSettingsAsync(new(), cancellationToken: Stop);
         return list.Channels is [{ Queue: "ops" }] && dashboard.Url == Url;
     }
+
+    // Whether a backup that is taken now needs the secret.
+    private static async Task<bool> NeedsAsync(ScheddCluster cluster, string secret) => MessageData.Has(
+        await RestoreAsync(await BackUpAsync(cluster), cluster.PathOf($"{Guid.NewGuid()}")), FingerprintOf(secret));
 
     private static async Task<string> BackUpAsync(ScheddCluster cluster)
     {

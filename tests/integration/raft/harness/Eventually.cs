@@ -14,13 +14,17 @@ internal static class Eventually
     /// Asserts that a condition stays false for the given time. Choose a time much longer than the unwanted event would
     /// take to happen.
     /// </summary>
-    public static async Task NeverHolds(Func<bool> condition, TimeSpan watched)
+    public static Task NeverHolds(Func<bool> condition, TimeSpan watched) =>
+        NeverHoldsAsync(() => Task.FromResult(condition()), watched);
+
+    /// <inheritdoc cref="NeverHolds"/>
+    public static async Task NeverHoldsAsync(Func<Task<bool>> condition, TimeSpan watched)
     {
         var start = TimeProvider.System.GetTimestamp();
         using var pulse = new PeriodicTimer(Look);
         while (TimeProvider.System.GetElapsedTime(start) < watched)
         {
-            Assert.False(condition());
+            Assert.False(await condition());
             await pulse.WaitForNextTickAsync(TestContext.Current.CancellationToken);
         }
     }

@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
+using Grpc.Core;
+using Sched.Tests.Fakes;
 using Sched.Tests.Wording;
 using Sched.V1;
 using Xunit;
@@ -67,6 +69,16 @@ public sealed class ListedJobTests
         Assert.Equal(["again-a", "again-b"], submitted.Select(static job => job.Id));
     }
 
+    [Theory]
+    [InlineData("", "again-a")]
+    [InlineData(" --allow-duplicate-run", "again-a again-b")]
+    public async Task A_forgotten_at_most_once_job_needs_permission_to_run_again(string option, string ids)
+    {
+        var submitted = await SubmitAsync(await ListAsync(), $"job submit --from - --new-ids{option}", present: null);
+
+        Assert.Equal(ids.Split(' '), submitted.Select(static job => job.Id));
+    }
+
     [Fact]
     public async Task Jobs_that_have_succeeded_since_the_backup_do_not_run_again()
     {
@@ -116,7 +128,7 @@ public sealed class ListedJobTests
     }
 
     private static async Task<List<JobSpec>> SubmitAsync(
-        string lines, string command, JobState present = JobState.Scheduled)
+        string lines, string command, JobState? present = JobState.Scheduled)
     {
         var submitted = new List<JobSpec>();
         var terminal = new Terminal { Input = lines };
@@ -124,7 +136,14 @@ public sealed class ListedJobTests
         {
             if (call.Method == "GetJob")
             {
-                return new Job { Spec = Plain, State = present };
+                return present is { } state
+                    ? new Job { Spec = Plain, State = state }
+                    : throw FakeCluster.Error(StatusCode.NotFound, "JOB_NOT_FOUND");
+            }
+
+            if (call.Method == "ListQueues")
+            {
+                return new ListQueuesResponse();
             }
 
             submitted.AddRange(call.Request<SubmitJobsRequest>().Jobs);
