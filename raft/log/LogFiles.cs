@@ -155,7 +155,7 @@ internal sealed class LogFiles : IDisposable
         return LogRecord.TryDecode(bytes, position, out _)
             ? bytes
             : throw new InvalidDataException(
-                $"The log file '{file.Name}' is corrupt at byte {position - file.Start}. Replace this node.");
+                $"The log file '{file.Path}' is corrupt at byte {position - file.Start}. Replace this node.");
     }
 
     /// <summary>Deletes the files whose records are all before a position.</summary>

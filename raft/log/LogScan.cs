@@ -75,6 +75,6 @@ internal readonly record struct LogScan(long End, long SyncedUpTo)
     }
 
     private static InvalidDataException Damage(OpenFile file, long position, string what) => new(
-        $"The log file '{file.Name}' is corrupt at byte {Math.Max(position - file.Start, 0)}: {what}. "
+        $"The log file '{file.Path}' is corrupt at byte {Math.Max(position - file.Start, 0)}: {what}. "
         + "Replace this node.");
 }

@@ -10,6 +10,9 @@ internal sealed record OpenFile(long Start, ILogFile File, long WritableUntil = 
 {
     public string Name => NameOf(Start);
 
+    /// <summary>The path in the data directory, for messages.</summary>
+    public string Path => $"wal/{Name}.log";
+
     public static string NameOf(long start) => start.ToString("x16", CultureInfo.InvariantCulture);
 
     public static long StartOf(string name) =>

@@ -191,7 +191,7 @@ public sealed class RestoreTests : IDisposable
         await api.MustAsync("POST /v1/jobs", $"{{'id':'aged','type':'t','queue':'aged',{Aged}}}");
         await MustRunAsync(node, "job", "requeue", "requeued");
         await PutScheduleAsync(node, "new", "1s");
-        await PutScheduleAsync(node, "changed", "365d");
+        await PutScheduleAsync(node, "changed", "1000h");
         await PutScheduleAsync(node, "changed", "1s");
         await MustRunAsync(node, "schedule", "resume", "paused");
         var triggered = (await node.Api.TriggerAsync("s", "once")).Id;

@@ -154,7 +154,7 @@ public sealed class SecretRotationTests
 
     private static async Task<string> BackUpAsync(ScheddCluster cluster)
     {
-        using var client = new SchedClient(new SchedClientOptions { Endpoints = [$"http://{cluster[0].Address}"] });
+        using var client = new SchedClient(new SchedClientOptions { Endpoints = [$"http://{cluster.Nodes[^1].Address}"] });
         await using var file = File.Create(cluster.PathOf("backup"));
         await client.Admin.BackupAsync(file, Stop);
         return file.Name;

@@ -78,13 +78,13 @@ public sealed class PausedClusterTests : IDisposable
         _group.Rest(TimeSpan.FromHours(2));
         var job = new NewJob { DueIsDelay = isDelay, DueMs = dueMs, Spec = new JobSpec { StartDeadlineMs = 45_000 } };
         _group.Run(() => _group.Runtime.ProposeAsync("test", new SubmitJobs("default", ["q"], [job])));
-        _group.Rest(TimeSpan.FromSeconds(20));
+        Wait(seconds: 20);
 
         Release();
 
-        _group.Rest(TimeSpan.FromSeconds(24));
+        Wait(seconds: 24);
         Assert.Equal(1, Count(static queue => queue.Ready));
-        _group.Rest(TimeSpan.FromSeconds(2));
+        Wait(seconds: 2);
         Assert.Equal(0, Count(static queue => queue.Ready));
     }
 
@@ -120,6 +120,9 @@ public sealed class PausedClusterTests : IDisposable
         Assert.InRange(_group.Runtime.NowMs - before, 0, 1_000);
         Assert.False(_group.Runtime.IsPaused);
     }
+
+    // Unlike Rest, this does not continue to the next timer.
+    private void Wait(int seconds) => _group.Run(() => _group.PauseAsync(TimeSpan.FromSeconds(seconds)));
 
     private long Count(Func<QueueView, long> of) => _group.Read(engine => of(engine.Queues.Get(1)));
 
