@@ -36,13 +36,7 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
     public async Task<(JobLine Line, SubmitResult Result)[]> SubmitAsync(
         IReadOnlyList<JobLine> lines, CancellationToken stop)
     {
-        // This needs the read role, without which the jobs of other API tokens would seem to be gone.
-        _singleAttemptQueues ??=
-        [
-            .. from queue in await context.CallAsync(client => client.Admin.ListQueuesAsync(stop))
-               where queue.Retry?.MaxAttempts == 1
-               select queue.Name,
-        ];
+        _singleAttemptQueues ??= await PrepareAsync(stop);
         var originals = await Task.WhenAll(lines.Select(line => FindAsync(line.Job.Id, stop)));
         var skips = lines.Zip(originals, WhySkip).ToArray();
         var sent = lines.Where((_, i) => skips[i] is null).ToArray();
@@ -55,6 +49,15 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
         }
 
         return [.. sent.Zip(results)];
+    }
+
+    private async Task<HashSet<string>> PrepareAsync(CancellationToken stop)
+    {
+        // This requires the read role, without which the jobs of other API tokens would seem to be gone.
+        await context.CallAsync(context.Jobs.ListJobsAsync(
+            new() { Namespace = context.Namespace, PageSize = 1 }, cancellationToken: stop));
+        var queues = await context.CallAsync(client => client.Admin.ListQueuesAsync(stop));
+        return [.. queues.Where(static queue => queue.Retry?.MaxAttempts == 1).Select(static queue => queue.Name)];
     }
 
     private Outcome? WhySkip(JobLine line, JobInfo? original) => original switch

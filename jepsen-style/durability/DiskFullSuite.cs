@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Sched.Sdk;
 using Sched.Tests.Nodes;
@@ -8,7 +9,7 @@ namespace Sched.JepsenStyle.Durability;
 /// <summary>
 /// Fills the disks of one, two and then all three nodes, to the last byte. Submits must succeed while a majority has
 /// free space. After that, the nodes must report full disks, recover automatically once space is freed, and start again
-/// from the files that they wrote meanwhile.
+/// from the files that they wrote meanwhile. The first disk fills at once, so its node may exit because a write fails.
 /// </summary>
 /// <param name="schedd">The path of schedd.</param>
 /// <param name="imageMb">The size of each node's disk.</param>
@@ -22,11 +23,12 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
     // A channel of its own, because other alerts can use up a channel's hourly limit.
     private const string Channel = "disks";
     private const int SubmitsMeanwhile = 2_000;
+    private const int FailStopCode = 70;
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly List<string> _wrong = [];
+    private readonly ConcurrentQueue<string> _wrong = [];
 
     public async IAsyncEnumerable<Round> RunAsync(int seed, int rounds, string directory)
     {
@@ -40,6 +42,7 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
         using var cluster = new ProductionCluster(schedd, directory)
         {
             Seed = seed,
+            IsSupervised = true,
             Settings = ["--disk-reserve-mb", $"{reserveMb}"],
         };
         await cluster.StartAsync(CancellationToken.None);
@@ -55,8 +58,7 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
         await using var traffic = new BackgroundLoad(cluster, $"d{seed}", submitters);
         await traffic.ReachAsync(150, 50, CancellationToken.None);
         var stats = await FillAndFreeAsync(cluster, traffic);
-        cluster.Nodes[0].Start();
-        await cluster.ConvergeAsync(CancellationToken.None);
+        await StartAsync(cluster.Nodes[0], LogEvent.NodeStarted);
         await traffic.ReachAsync(200, 20, CancellationToken.None);
         using var client = cluster.NewClient();
         await client.Alerts().DeleteNotificationChannelAsync(new() { Name = Channel });
@@ -66,7 +68,7 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
         await cluster.FindLeaderAsync(CancellationToken.None);
         var what = $"with one disk full {stats}{string.Concat(_wrong.Select(static what => $"; WRONG: {what}"))}";
         var round = await ConvergenceCheck.CheckAsync(Kind, seed, what, cluster, traffic, CancellationToken.None);
-        return _wrong.Count == 0 ? round : round with { End = RoundResult.Failed };
+        return _wrong.IsEmpty ? round : round with { End = RoundResult.Failed };
     }
 
     private async Task<string> FillAndFreeAsync(ProductionCluster cluster, BackgroundLoad traffic)
@@ -79,12 +81,22 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
         try
         {
             var first = await cluster.FindLeaderAsync(CancellationToken.None);
+            using var filled = new CancellationTokenSource();
+            var supervising = SuperviseAsync(first, filled.Token);
             var stats = await FillOneAsync(first.Name, fillers[first], client, traffic);
             await FillMajorityAsync(
                 fillers[await cluster.FindLeaderAsync(CancellationToken.None)], client, traffic, receiver);
-            await FillAllAsync([.. fillers.Values], client, receiver);
+            await filled.CancelAsync();
+
+            // A node that starts on a full disk cannot load the channels.
+            var notifiers = fillers.Count - (await supervising ? 1 : 0);
+            await FillAllAsync([.. fillers.Values], notifiers, client, receiver);
             await ReadPagesAsync(cluster, clusterId);
-            await TryToStartAsync(cluster.Nodes[0]);
+
+            // A start on a full disk must wait for space, and leave files from which the node can start later.
+            await cluster.Nodes[0].KillAsync();
+            await StartAsync(cluster.Nodes[0], LogEvent.AlertRaised);
+            await cluster.Nodes[0].KillAsync();
             return stats;
         }
         finally
@@ -94,6 +106,20 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
                 await filler.DisposeAsync();
             }
         }
+    }
+
+    // Restarts the node once after a failed write, as systemd would. Returns whether it did.
+    private async Task<bool> SuperviseAsync(ProductionNode node, CancellationToken stop)
+    {
+        await Eventually.HoldsAsync(() => node.HasExited || stop.IsCancellationRequested, TimeSpan.MaxValue);
+        if (!node.HasExited)
+        {
+            return false;
+        }
+
+        await NoteAsync($"{node.Name} exited with {node.ExitCode}", Task.FromResult(node.ExitCode == FailStopCode));
+        node.Start();
+        return true;
     }
 
     private async Task<string> FillOneAsync(
@@ -124,13 +150,15 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
             () => receiver.CountOf("DISK_FULL") > 0, MessageTimeout));
     }
 
-    // Every node must notify, because each then tries to record that on its full disk.
-    private async Task FillAllAsync(DiskFiller[] fillers, SchedClient client, NotificationReceiver receiver)
+    // The nodes must notify, because each then tries to record that on its full disk.
+    private async Task FillAllAsync(
+        DiskFiller[] fillers, int notifiers, SchedClient client, NotificationReceiver receiver)
     {
-        Array.ForEach(fillers, static filler => filler.Exhaust());
+        Array.ForEach(fillers, filler => filler.Leave(reserveMb / 5));
         await NoteAsync("no NO_LEADER", NamesAsync(client, "NO_LEADER"));
+        Array.ForEach(fillers, static filler => filler.Exhaust());
         await NoteAsync("no notification for NO_LEADER from every node", Eventually.HoldsAsync(
-            () => receiver.CountOf("NO_LEADER") >= fillers.Length, MessageTimeout));
+            () => receiver.CountOf("NO_LEADER") >= notifiers, MessageTimeout));
         await NoteAsync("a disk still accepts writes", Eventually.HoldsAsync(
             () => Array.TrueForAll(fillers, static filler => filler.IsFull()), Timeout));
     }
@@ -150,29 +178,23 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
         }
     }
 
-    // A start on a full disk may fail with a message, but must leave files from which the node can start later.
-    private async Task TryToStartAsync(ProductionNode node)
+    private async Task StartAsync(ProductionNode node, LogEvent expected)
     {
-        await node.KillAsync();
-        var starts = StartsOf(node);
+        var before = Count();
         node.Start();
-        await Eventually.HoldsAsync(() => node.HasExited || StartsOf(node) > starts, MessageTimeout);
-        if (node.HasExited && !node.LastLines(1).StartsWith("schedd: ", StringComparison.Ordinal))
+        if (!await Eventually.HoldsAsync(() => node.HasExited || Count() > before, MessageTimeout) || node.HasExited)
         {
-            _wrong.Add($"{node.Name} exited with code {node.ExitCode} at a start on a full disk: {node.LastLines(5)}");
+            _wrong.Enqueue($"{node.Name} did not log {expected} after a start: {node.LastLines(5)}");
         }
 
-        await node.KillAsync();
-
-        static int StartsOf(ProductionNode node) =>
-            LogEvent.NodeStarted.MessagesIn(File.ReadAllText(node.LogFile)).Length;
+        int Count() => expected.MessagesIn(File.ReadAllText(node.LogFile)).Length;
     }
 
     private async Task NoteAsync(string what, Task<bool> isCorrect)
     {
         if (!await isCorrect)
         {
-            _wrong.Add(what);
+            _wrong.Enqueue(what);
         }
     }
 

@@ -212,7 +212,11 @@ internal sealed partial class ScheduleDriver(
         {
             // Retrying is safe after any error, because the engine still lists these schedules as unplanned. If they
             // came from the scan for outdated time zone data, restart the scan to find them again.
-            Log.CannotPlan(logger, needed.Count, error);
+            if (error is not (NotLeaderException or CommitUnknownException))
+            {
+                Log.CannotPlan(logger, needed.Count, error);
+            }
+
             _outdatedFrom = needed[0].ReplacesMs is null ? _outdatedFrom : 0;
             await Task.Delay(options.RetryDelay, time);
         }

@@ -28,6 +28,14 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
 
             // The reads are consistent with each other only if nothing changed while they ran.
             var before = await ListAsync();
+
+            // A job that keeps snoozing can slip between the separate reads that look for activity.
+            if (Array.Find(before, job => job.State == JobState.Leased || IsDueSoon(job)) is { } active)
+            {
+                activity = StateOf(active);
+                continue;
+            }
+
             await ReadAllAsync(before);
             await app.WaitAsync(Interval);
             if ((await ListAsync()).Select(StateOf).Except(before.Select(StateOf)).FirstOrDefault() is not { } changed)
@@ -42,7 +50,11 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
         return activity;
     }
 
-    private static string StateOf(Job job) => $"{job.Spec.Id} became {job.State} in attempt {job.Attempts}";
+    private static string StateOf(Job job) =>
+        $"{job.Spec.Id} became {job.State} in attempt {job.Attempts} with token {job.FencingToken}";
+
+    private bool IsDueSoon(Job job) =>
+        job.State == JobState.Scheduled && job.DueAt.ToDateTimeOffset() < app.History.Now() + SettleTimeout;
 
     private async Task<string?> FindActivityAsync()
     {
@@ -57,13 +69,12 @@ internal sealed class FinalReader(Application app, IEnumerable<string> batches, 
             }
         }
 
-        var soon = app.History.Now() + SettleTimeout;
         var scheduled = new JobFilter { States = { JobState.Scheduled } };
         return queues.FirstOrDefault(static queue => queue.Leased > 0 || queue.Ready > queue.Throttled) is { } busy
                 ? $"The queue '{busy.Name}' has {busy.Ready} ready and {busy.Leased} leased jobs."
             : app.History.Now() - app.History.LastHandlerEnd() < app.QuietTime ? "Handlers are running."
             : app.Outboxes is [var outbox, ..] && !await outbox.IsDrainedAsync() ? "The outbox is not empty."
-            : (await ListAsync(scheduled)).FirstOrDefault(job => job.DueAt.ToDateTimeOffset() < soon) is { } due
+            : (await ListAsync(scheduled)).FirstOrDefault(IsDueSoon) is { } due
                 ? $"{due.Spec.Id} is due at {due.DueAt}."
             : null;
     }

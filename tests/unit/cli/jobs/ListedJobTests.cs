@@ -141,9 +141,9 @@ public sealed class ListedJobTests
                     : throw FakeCluster.Error(StatusCode.NotFound, "JOB_NOT_FOUND");
             }
 
-            if (call.Method == "ListQueues")
+            if (call.Method is "ListQueues" or "ListJobs")
             {
-                return new ListQueuesResponse();
+                return call.Method == "ListJobs" ? new ListJobsResponse() : new ListQueuesResponse();
             }
 
             submitted.AddRange(call.Request<SubmitJobsRequest>().Jobs);
