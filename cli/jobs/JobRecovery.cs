@@ -69,13 +69,15 @@ internal sealed class JobRecovery(CommandContext context, bool allowsDuplicateRu
             new(IsSkipped, "FINISHED_SINCE", $"It has since become {NameOf(original.State)}."),
         { ReplacedBy.Length: > 0 } =>
             new(IsSkipped, "REPLACED", $"Job '{original.ReplacedBy}' has replaced it under its unique key."),
-        _ when !allowsDuplicateRun && MustNotStartTwice(line.Job)
-            && (original is null || line.State == JobState.Leased || original.Attempts > line.Attempts) =>
-            new(IsSkipped, "MAY_HAVE_RUN", "It must not start twice, and "
-                + (original is null ? "the cluster no longer knows whether it ran" : "a worker has had it")
-                + ". To recover it, add --allow-duplicate-run."),
-        _ => null,
+        _ when allowsDuplicateRun || !MustNotStartTwice(line.Job) => null,
+        null => MayHaveRun("the cluster no longer knows whether it ran"),
+        _ => line.State == JobState.Leased || original.Attempts > line.Attempts
+            ? MayHaveRun("a worker has had it")
+            : null,
     };
+
+    private static Outcome MayHaveRun(string why) => new(
+        IsSkipped, "MAY_HAVE_RUN", $"It must not start twice, and {why}. To recover it, add --allow-duplicate-run.");
 
     private bool MustNotStartTwice(JobRequest job) => job.Delivery == Delivery.AtMostOnce
         || job.Retry?.MaxAttempts == 1 || _singleAttemptQueues!.Contains(job.Queue);

@@ -17,8 +17,6 @@ internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    private readonly EncryptedSettings _settings = new(node);
-
     public PeriodicTask NewLoop(ILoggerFactory loggers) =>
         new(Interval, CheckAsync, loggers.CreateLogger<EncryptedSettingsMonitor>());
 
@@ -37,7 +35,8 @@ internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
             if (encryptor.Decrypt(setting.Value) is { } value)
             {
                 // The hash keeps this from overwriting a change that a user makes in the meantime.
-                puts.Add(_settings.Put(setting.Key, value) with { Replaces = PutSetting.HashOf(setting.Value) });
+                var hash = PutSetting.HashOf(setting.Value);
+                puts.Add(new PutSetting(setting.Key, encryptor.Encrypt(value)) { Replaces = hash });
             }
             else
             {

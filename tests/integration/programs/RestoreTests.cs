@@ -207,7 +207,7 @@ public sealed class RestoreTests : IDisposable
         foreach (var name in (string[])["new", "changed", "paused"])
         {
             await Eventually.HoldsAsync(
-                async () => (await node.Api.GetScheduleAsync(name)).RecentRuns.Any(static run => run.JobId != ""),
+                async () => (await node.Api.GetScheduleAsync(name)).RecentRuns.Any(static run => run.JobId.Length > 0),
                 $"{name} has fired");
             Assert.All(
                 (await node.Api.GetScheduleAsync(name)).RecentRuns.Where(
