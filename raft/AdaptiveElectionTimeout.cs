@@ -16,45 +16,46 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
     /// <summary>The longest timeout, in milliseconds.</summary>
     public const int TimeoutMsMax = 5_000;
 
-    private static readonly TimeSpan Calm = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StablePeriod = TimeSpan.FromSeconds(5);
 
     // Guards the factor, the failure count and the timer's due time.
     private readonly Lock _lock = new();
-    private readonly Func<bool> _isLed;
-    private readonly Func<bool> _isMajorityThere;
-    private readonly Action<int> _use;
-    private readonly TimeSpan _election;
+    private readonly Func<bool> _hasLeader;
+    private readonly Func<bool> _hasQuorum;
+    private readonly Action<int> _onChanged;
+    private readonly TimeSpan _electionRound;
     private readonly int _factorMax;
     private readonly ITimer _timer;
     private volatile int _factor = 1;
     private int _failures;
 
     /// <param name="options">The base timeouts, before scaling.</param>
-    /// <param name="isLed">True when this node knows a leader.</param>
-    /// <param name="isMajorityThere">
+    /// <param name="hasLeader">True when this node knows a leader.</param>
+    /// <param name="hasQuorum">
     /// True when a quorum is reachable. Without a quorum, longer timeouts do not help.
     /// </param>
-    /// <param name="use">Called with the new <see cref="Factor"/> whenever it changes.</param>
-    public AdaptiveElectionTimeout(RaftOptions options, Func<bool> isLed, Func<bool> isMajorityThere, Action<int> use)
+    /// <param name="onChanged">Called with the new <see cref="Factor"/> whenever it changes.</param>
+    public AdaptiveElectionTimeout(
+        RaftOptions options, Func<bool> hasLeader, Func<bool> hasQuorum, Action<int> onChanged)
     {
-        (_isLed, _isMajorityThere, _use) = (isLed, isMajorityThere, use);
+        (_hasLeader, _hasQuorum, _onChanged) = (hasLeader, hasQuorum, onChanged);
 
         // The length of one election round: a follower waits for one timeout before it campaigns, and the election
         // itself may take a second timeout.
-        _election = TimeSpan.FromMilliseconds(options.ElectionTimeoutLowerMs + options.ElectionTimeoutUpperMs);
+        _electionRound = TimeSpan.FromMilliseconds(options.ElectionTimeoutLowerMs + options.ElectionTimeoutUpperMs);
         _factorMax = Math.Max(1, TimeoutMsMax / 2 / options.ElectionTimeoutLowerMs);
-        _timer = options.Time.CreateTimer(_ => Look(), null, _election, Timeout.InfiniteTimeSpan);
+        _timer = options.Time.CreateTimer(_ => Check(), null, _electionRound, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The current multiplier for the configured election timeouts.</summary>
     public int Factor => _factor;
 
     /// <summary>Creates an instance and attaches it to a cluster that has not started yet.</summary>
-    public static AdaptiveElectionTimeout Of(
+    public static AdaptiveElectionTimeout Attach(
         RaftCluster cluster, RaftOptions options, DotNextTimeouts timeouts, ILogger logger)
     {
-        cluster.MemberAdded += (_, added) => timeouts.Limit(added.Member);
-        var pace = new AdaptiveElectionTimeout(
+        cluster.MemberAdded += (_, added) => timeouts.SetRequestTimeout(added.Member);
+        var adaptive = new AdaptiveElectionTimeout(
             options,
             () => cluster.Leader is not null,
             () => !options.IsDiskHung()
@@ -64,14 +65,14 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
             {
                 timeouts.Multiply(factor);
                 Log.Changed(logger, factor);
-                _ = StartOverAsync(cluster);
+                _ = RestartFollowerAsync(cluster);
             });
-        cluster.LeaderChanged += (_, _) => pace.LeaderChanged();
-        return pace;
+        cluster.LeaderChanged += (_, _) => adaptive.LeaderChanged();
+        return adaptive;
     }
 
     /// <summary>Restarts the Raft library's follower state, so that it picks up the new election timeout.</summary>
-    public static async Task StartOverAsync(RaftCluster cluster)
+    public static async Task RestartFollowerAsync(RaftCluster cluster)
     {
         try
         {
@@ -92,7 +93,7 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
         lock (_lock)
         {
             _failures = 0;
-            PlanLook();
+            ScheduleCheck();
         }
     }
 
@@ -105,40 +106,41 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
         lock (_lock)
         {
             _failures = 0;
-            Use(1);
+            SetFactor(1);
         }
     }
 
     public void Dispose() => _timer.Dispose();
 
-    private void Look()
+    private void Check()
     {
         lock (_lock)
         {
-            if (_isLed())
+            if (_hasLeader())
             {
-                Use(Math.Max(1, _factor / 2));
+                SetFactor(Math.Max(1, _factor / 2));
             }
-            else if (_isMajorityThere() && ++_failures >= FailuresMax)
+            else if (_hasQuorum() && ++_failures >= FailuresMax)
             {
-                Use(Math.Min(_factor * 2, _factorMax));
+                SetFactor(Math.Min(_factor * 2, _factorMax));
             }
 
-            PlanLook();
+            ScheduleCheck();
         }
     }
 
-    private void Use(int factor)
+    private void SetFactor(int factor)
     {
         if (factor != _factor)
         {
             _factor = factor;
-            _use(factor);
+            _onChanged(factor);
         }
     }
 
-    private void PlanLook() => _timer.Change(
-        !_isLed() ? _election * _factor : _factor > 1 ? Calm : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    private void ScheduleCheck() => _timer.Change(
+        !_hasLeader() ? _electionRound * _factor : _factor > 1 ? StablePeriod : Timeout.InfiniteTimeSpan,
+        Timeout.InfiniteTimeSpan);
 
     private static partial class Log
     {

@@ -14,22 +14,22 @@ internal sealed class BlockSizes(TimeSpan requestTimeout)
     public const int BytesMax = 4 << 20;
 
     // The initial block size, which transfers in 0.2 s on a 10 Mbit/s link.
-    private const int BytesAtStart = 256 << 10;
+    private const int InitialBytes = 256 << 10;
     private const int BytesMin = 16 << 10;
 
     // The current block size of each peer, keyed by the object that the Raft library creates for that peer in each
     // term.
     private readonly ConditionalWeakTable<object, StrongBox<int>> _sizes = [];
 
-    public int Of(object peer) => _sizes.TryGetValue(peer, out var size) ? size.Value : BytesAtStart;
+    public int Get(object peer) => _sizes.TryGetValue(peer, out var size) ? size.Value : InitialBytes;
 
     /// <summary>Call this when the peer has responded to a block.</summary>
-    public void RecordResponse(object peer, long bytes, TimeSpan took)
+    public void RecordResponse(object peer, long bytes, TimeSpan elapsed)
     {
         // Grow only if the response took less than a third of the timeout, so that a block of twice the size still
         // arrives in time.
-        var size = Of(peer);
-        if (bytes > size / 2 && took < requestTimeout / 3)
+        var size = Get(peer);
+        if (bytes > size / 2 && elapsed < requestTimeout / 3)
         {
             Set(peer, Math.Min(size * 2, BytesMax));
         }
@@ -39,11 +39,11 @@ internal sealed class BlockSizes(TimeSpan requestTimeout)
     /// Call this when a block got no response. The block size is halved only if the failure was slow, because an
     /// immediate failure means that the peer is down, not that its link is slow.
     /// </summary>
-    public void Failed(object peer, TimeSpan took)
+    public void RecordFailure(object peer, TimeSpan elapsed)
     {
-        if (took > requestTimeout / 2)
+        if (elapsed > requestTimeout / 2)
         {
-            Set(peer, Math.Max(Of(peer) / 2, BytesMin));
+            Set(peer, Math.Max(Get(peer) / 2, BytesMin));
         }
     }
 

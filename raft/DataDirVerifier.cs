@@ -35,7 +35,7 @@ public static class DataDirVerifier
         {
             if (!File.Exists(Path.Combine(directory, MemberList.FileName)))
             {
-                LogRecovery.MustBeUnused(directory);
+                LogRecovery.ThrowIfUsed(directory);
             }
             else
             {
@@ -44,11 +44,11 @@ public static class DataDirVerifier
         });
         return [.. faults.Distinct()];
 
-        void Try(Action look)
+        void Try(Action check)
         {
             try
             {
-                look();
+                check();
             }
             catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
             {

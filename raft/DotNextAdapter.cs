@@ -15,12 +15,12 @@ namespace Sched.Raft;
 /// </summary>
 internal static class DotNextAdapter
 {
-    private const BindingFlags Hidden = BindingFlags.NonPublic | BindingFlags.Instance;
+    private const BindingFlags NonPublicInstance = BindingFlags.NonPublic | BindingFlags.Instance;
 
-    private static readonly Type[] Needs =
+    private static readonly Type[] ParameterTypes =
         [typeof(string), typeof(ILogStateMachine), typeof(CurrentCheckpoints), typeof(RaftOptions)];
 
-    private static readonly Type Glued = MakeType();
+    private static readonly Type LogSubclass = EmitSubclass();
 
     /// <summary>Opens the log of a data directory.</summary>
     public static DurableLog Open(
@@ -28,7 +28,7 @@ internal static class DotNextAdapter
     {
         try
         {
-            return (DurableLog)Activator.CreateInstance(Glued, dataDirectory, machine, checkpoints, node)!;
+            return (DurableLog)Activator.CreateInstance(LogSubclass, dataDirectory, machine, checkpoints, node)!;
         }
         catch (TargetInvocationException e) when (e.InnerException is not null)
         {
@@ -40,11 +40,11 @@ internal static class DotNextAdapter
     /// <summary>Returns the address of the peer for which the library reads entries.</summary>
     public static EndPoint AddressOf(object reader)
     {
-        var peer = reader as IPeer ?? reader.GetType().GetField("member", Hidden)?.GetValue(reader) as IPeer;
+        var peer = reader as IPeer ?? reader.GetType().GetField("member", NonPublicInstance)?.GetValue(reader) as IPeer;
         return peer?.EndPoint ?? throw new MissingFieldException(reader.GetType().FullName, "member");
     }
 
-    private static Type MakeType()
+    private static Type EmitSubclass()
     {
         var name = new AssemblyName("Sched.Raft.Glue");
         var assembly = AssemblyBuilder.DefineDynamicAssembly(name, AssemblyBuilderAccess.Run);
@@ -53,14 +53,14 @@ internal static class DotNextAdapter
         var type = module.DefineType(
             "Sched.Raft.GluedLog", TypeAttributes.Public | TypeAttributes.Sealed, typeof(DurableLog),
             [typeof(IPersistentState)]);
-        var constructor = type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, Needs);
+        var constructor = type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, ParameterTypes);
         var code = constructor.GetILGenerator();
-        for (var i = 0; i <= Needs.Length; i++)
+        for (var i = 0; i <= ParameterTypes.Length; i++)
         {
             code.Emit(OpCodes.Ldarg, (short)i);
         }
 
-        code.Emit(OpCodes.Call, typeof(DurableLog).GetConstructor(Hidden, Needs)!);
+        code.Emit(OpCodes.Call, typeof(DurableLog).GetConstructor(NonPublicInstance, ParameterTypes)!);
         code.Emit(OpCodes.Ret);
         return type.CreateType();
     }
@@ -75,12 +75,13 @@ internal static class DotNextAdapter
             MethodAttributes.Public, CallingConventions.Standard, [typeof(string)]);
         var code = constructor.GetILGenerator();
         code.Emit(OpCodes.Ldarg_0);
-        code.Emit(OpCodes.Call, typeof(Attribute).GetConstructor(Hidden, [])!);
+        code.Emit(OpCodes.Call, typeof(Attribute).GetConstructor(NonPublicInstance, [])!);
         code.Emit(OpCodes.Ret);
-        var made = attribute.CreateType().GetConstructor([typeof(string)])!;
-        foreach (var open in (Type[])[typeof(DurableLog), typeof(IPersistentState)])
+        var attributeConstructor = attribute.CreateType().GetConstructor([typeof(string)])!;
+        foreach (var target in (Type[])[typeof(DurableLog), typeof(IPersistentState)])
         {
-            assembly.SetCustomAttribute(new CustomAttributeBuilder(made, [open.Assembly.GetName().Name!]));
+            assembly.SetCustomAttribute(
+                new CustomAttributeBuilder(attributeConstructor, [target.Assembly.GetName().Name!]));
         }
     }
 }

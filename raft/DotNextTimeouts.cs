@@ -9,17 +9,18 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class DotNextTimeouts(RaftCluster cluster, RaftOptions options)
 {
-    private static readonly FieldInfo Election =
+    private static readonly FieldInfo TimeoutRangeField =
         Find<ElectionTimeout>(typeof(RaftCluster<RaftClusterMember>), "electionTimeoutProvider");
 
-    private static readonly FieldInfo Drawn = Find<int>(typeof(RaftCluster<RaftClusterMember>), "electionTimeout");
+    private static readonly FieldInfo CurrentTimeoutField =
+        Find<int>(typeof(RaftCluster<RaftClusterMember>), "electionTimeout");
 
     private static readonly FieldInfo HeartbeatThreshold =
         Find<double>(typeof(RaftCluster<RaftClusterMember>), "heartbeatThreshold");
 
-    private static readonly FieldInfo Request = Find<TimeSpan>(typeof(RaftClusterMember), "requestTimeout");
+    private static readonly FieldInfo RequestTimeoutField = Find<TimeSpan>(typeof(RaftClusterMember), "requestTimeout");
 
-    private TimeSpan _requestLimit = options.RequestLimit;
+    private TimeSpan _requestTimeout = options.RequestTimeout;
 
     /// <summary>
     /// Scales the election and request timeouts. The heartbeat interval is unchanged, because other members may have
@@ -28,33 +29,33 @@ internal sealed class DotNextTimeouts(RaftCluster cluster, RaftOptions options)
     public void Multiply(int factor)
     {
         var (lower, upper) = (options.ElectionTimeoutLowerMs * factor, UpperMs(factor));
-        var now = (ElectionTimeout)Election.GetValue(cluster)!;
+        var current = (ElectionTimeout)TimeoutRangeField.GetValue(cluster)!;
 
         // The library may read these fields concurrently, so the update order matters: the lower bound must never
         // exceed the upper bound, and the heartbeat interval (derived from the lower bound) must never be too long.
-        Election.SetValue(cluster, new ElectionTimeout
+        TimeoutRangeField.SetValue(cluster, new ElectionTimeout
         {
-            LowerValue = Math.Min(lower, now.LowerValue),
-            UpperValue = Math.Max(upper, now.UpperValue),
+            LowerValue = Math.Min(lower, current.LowerValue),
+            UpperValue = Math.Max(upper, current.UpperValue),
         });
         HeartbeatThreshold.SetValue(cluster, RaftOptions.HeartbeatThreshold / factor);
-        Election.SetValue(cluster, new ElectionTimeout { LowerValue = lower, UpperValue = upper });
+        TimeoutRangeField.SetValue(cluster, new ElectionTimeout { LowerValue = lower, UpperValue = upper });
 
         // Pick a new random timeout now. The library would do so only after a failed election.
-        Drawn.SetValue(cluster, Random.Shared.Next(lower, upper + 1));
+        CurrentTimeoutField.SetValue(cluster, Random.Shared.Next(lower, upper + 1));
 
-        _requestLimit = options.RequestLimit * factor;
+        _requestTimeout = options.RequestTimeout * factor;
         foreach (var member in cluster.Members)
         {
-            Limit(member);
+            SetRequestTimeout(member);
         }
     }
 
     /// <summary>Overrides this node's election timeout until the next call to <see cref="Multiply"/>.</summary>
-    public void Wait(int milliseconds) => Drawn.SetValue(cluster, milliseconds);
+    public void OverrideTimeout(int milliseconds) => CurrentTimeoutField.SetValue(cluster, milliseconds);
 
     /// <summary>Sets a member's request timeout. DotNext gives each new member the maximum timeout.</summary>
-    public void Limit(RaftClusterMember member) => Request.SetValue(member, _requestLimit);
+    public void SetRequestTimeout(RaftClusterMember member) => RequestTimeoutField.SetValue(member, _requestTimeout);
 
     // Returns the upper election timeout. It grows faster than the lower one, because with slow responses and a narrow
     // range, members would campaign simultaneously and split the vote.

@@ -7,10 +7,10 @@ public interface IClusterLog : IClusterView
     IReadOnlyList<ClusterMember> Members { get; }
 
     /// <summary>True for the ID of a node that was removed from the cluster.</summary>
-    bool IsDismissed(string nodeId);
+    bool IsRemoved(string nodeId);
 
     /// <summary>True if a node of this name was removed, and no member has the name now.</summary>
-    bool IsDismissedName(string name);
+    bool IsRemovedName(string name);
 
     /// <summary>
     /// Leader only: catches up a joining node and adds it as a member. Returns false if the node is unreachable or
@@ -26,18 +26,18 @@ public interface IClusterLog : IClusterView
     /// Adopts a member list that another member has applied, without waiting for it to arrive through the log. Does
     /// nothing if the list does not contain this node.
     /// </summary>
-    Task TakeMembersAsync(ReadOnlyMemory<byte> list, long version);
+    Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version);
 
     /// <summary>Updates a member's addresses. Call this once the member has responded at the new address.</summary>
-    Task MoveMemberAsync(ClusterMember member);
+    Task UpdateAddressAsync(ClusterMember member);
 
     /// <summary>
-    /// Steps down and does not campaign until <see cref="StandAgainAsync"/> is called. The node still votes.
+    /// Steps down and does not campaign until <see cref="ResumeCandidacyAsync"/> is called. The node still votes.
     /// </summary>
     Task SuspendCandidacyAsync(CancellationToken token);
 
     /// <summary>Reverts <see cref="SuspendCandidacyAsync"/>.</summary>
-    Task StandAgainAsync(CancellationToken token);
+    Task ResumeCandidacyAsync(CancellationToken token);
 
     /// <summary>
     /// Pauses proposals until the result is disposed. While paused, new proposals are rejected, so that the other

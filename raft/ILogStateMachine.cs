@@ -23,7 +23,7 @@ internal interface ILogStateMachine
     /// Throws if this node has already applied an entry that the cluster later decided to skip. The next startup then
     /// loads the state from before that entry.
     /// </summary>
-    void MustLack(SkipEntryRecord record);
+    void ThrowIfApplied(SkipEntryRecord record);
 
     /// <summary>Replaces this node's state with another node's checkpoint.</summary>
     /// <param name="offer">An encoded <see cref="CheckpointOffer"/>.</param>

@@ -13,16 +13,16 @@ internal sealed partial class LeaderLossDetector
 {
     // The maximum number of connection probes. An exiting process closes its sockets one by one, so its port may
     // briefly still accept connections.
-    private const int LooksMax = 4;
-    private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(3);
-    private static readonly TimeSpan LookLimit = TimeSpan.FromMilliseconds(50);
+    private const int ProbesMax = 4;
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(3);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(50);
 
     private const int VoteMs = 5;
-    private const int FirstMs = 25;
-    private const int TriesOfFirst = 2;
+    private const int FirstCampaignMs = 25;
+    private const int CampaignsPerMember = 2;
 
     // How long the shortened election timeouts stay in effect.
-    private static readonly TimeSpan Haste = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan FastElectionPeriod = TimeSpan.FromMilliseconds(300);
 
     private readonly RaftCluster _cluster;
     private readonly RaftOptions _options;
@@ -34,7 +34,7 @@ internal sealed partial class LeaderLossDetector
     // to avoid split votes.
     private readonly int _voteMs;
     private int _isFastElection;
-    private volatile string? _gone;
+    private volatile string? _exitedLeader;
 
     public LeaderLossDetector(
         RaftCluster cluster, RaftOptions options, DotNextTimeouts timeouts, Func<int> factor, ILogger logger)
@@ -45,74 +45,74 @@ internal sealed partial class LeaderLossDetector
         {
             if (leader is not null)
             {
-                CalmDown();
+                EndFastElection();
             }
         };
     }
 
     /// <summary>The leader's ID, if its process has exited but the Raft library has not noticed yet.</summary>
-    public string? Gone => Volatile.Read(ref _isFastElection) != 0 ? _gone : null;
+    public string? ExitedLeaderId => Volatile.Read(ref _isFastElection) != 0 ? _exitedLeader : null;
 
     /// <summary>
     /// Starts an early election if the given node is the leader and its process has exited. Call this when the last
     /// connection from a node closes.
     /// </summary>
-    public async Task LookAsync(string nodeId)
+    public async Task CheckAsync(string nodeId)
     {
         if (_factor() > 1
             || _cluster.Leader is not { IsRemote: true, EndPoint: ClusterMember leader } || leader.NodeId != nodeId
-            || !await IsRejectedAsync(leader).ConfigureAwait(false)
-            || _cluster.Leader?.EndPoint is not ClusterMember still || still.NodeId != nodeId
+            || !await IsPortClosedAsync(leader).ConfigureAwait(false)
+            || _cluster.Leader?.EndPoint is not ClusterMember current || current.NodeId != nodeId
             || Interlocked.Exchange(ref _isFastElection, 1) != 0)
         {
             return;
         }
 
-        _gone = nodeId;
-        Log.Gone(_logger, leader.Name);
-        var place = _cluster.Members.Select(static it => ((ClusterMember)it.EndPoint).NodeId).Where(id => id != nodeId)
+        _exitedLeader = nodeId;
+        Log.LeaderExited(_logger, leader.Name);
+        var rank = _cluster.Members.Select(static it => ((ClusterMember)it.EndPoint).NodeId).Where(id => id != nodeId)
             .Order(StringComparer.Ordinal).ToList().IndexOf(_options.Self.NodeId);
 
         // Stagger the members' campaigns by node ID. The timeout is changed again below because the library uses one
         // value for three purposes: the election timer (started now), the leaderless time required before granting a
         // vote, and the campaign timeout.
-        _timeouts.Wait(FirstMs + (place * TriesOfFirst * _voteMs));
-        await AdaptiveElectionTimeout.StartOverAsync(_cluster).ConfigureAwait(false);
-        WaitInHaste(place == 0 ? _voteMs : VoteMs);
-        await Task.Delay(FirstMs + _voteMs, CancellationToken.None).ConfigureAwait(false);
-        WaitInHaste(_voteMs);
-        await Task.Delay(Haste, _options.Time).ConfigureAwait(false);
-        CalmDown();
+        _timeouts.OverrideTimeout(FirstCampaignMs + (rank * CampaignsPerMember * _voteMs));
+        await AdaptiveElectionTimeout.RestartFollowerAsync(_cluster).ConfigureAwait(false);
+        SetFastTimeout(rank == 0 ? _voteMs : VoteMs);
+        await Task.Delay(FirstCampaignMs + _voteMs, CancellationToken.None).ConfigureAwait(false);
+        SetFastTimeout(_voteMs);
+        await Task.Delay(FastElectionPeriod, _options.Time).ConfigureAwait(false);
+        EndFastElection();
     }
 
-    private void WaitInHaste(int milliseconds)
+    private void SetFastTimeout(int milliseconds)
     {
         if (Volatile.Read(ref _isFastElection) != 0)
         {
-            _timeouts.Wait(milliseconds);
+            _timeouts.OverrideTimeout(milliseconds);
         }
     }
 
-    private void CalmDown()
+    private void EndFastElection()
     {
         if (Interlocked.Exchange(ref _isFastElection, 0) != 0)
         {
             _timeouts.Multiply(_factor());
 
             // Run on another thread, because the library holds its lock while it calls this method.
-            _ = Task.Run(() => AdaptiveElectionTimeout.StartOverAsync(_cluster));
+            _ = Task.Run(() => AdaptiveElectionTimeout.RestartFollowerAsync(_cluster));
         }
     }
 
-    private static async Task<bool> IsRejectedAsync(ClusterMember member)
+    private static async Task<bool> IsPortClosedAsync(ClusterMember member)
     {
-        for (var look = 0; look < LooksMax; look++)
+        for (var probe = 0; probe < ProbesMax; probe++)
         {
             try
             {
-                using var limited = new CancellationTokenSource(LookLimit);
+                using var deadline = new CancellationTokenSource(ProbeTimeout);
                 using var socket = new Socket(member.Raft.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-                await socket.ConnectAsync(member.Raft, limited.Token).ConfigureAwait(false);
+                await socket.ConnectAsync(member.Raft, deadline.Token).ConfigureAwait(false);
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.ConnectionRefused)
             {
@@ -123,7 +123,7 @@ internal sealed partial class LeaderLossDetector
                 return false;
             }
 
-            await Task.Delay(LookPause).ConfigureAwait(false);
+            await Task.Delay(ProbeInterval).ConfigureAwait(false);
         }
 
         return false;
@@ -132,6 +132,6 @@ internal sealed partial class LeaderLossDetector
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Information, "The process of leader '{Name}' has exited.")]
-        public static partial void Gone(ILogger logger, string name);
+        public static partial void LeaderExited(ILogger logger, string name);
     }
 }

@@ -23,7 +23,7 @@ internal sealed class LogHooks
     /// <summary>The size of one log file, in bytes.</summary>
     public int LogChunkBytes { get; set; } = 16 << 20;
 
-    /// <summary>Overrides <see cref="RaftOptions.RequestLimit"/>.</summary>
+    /// <summary>Overrides <see cref="RaftOptions.RequestTimeout"/>.</summary>
     public TimeSpan? RequestTimeout { get; init; }
 
     /// <summary>How long a read barrier waits for a majority to confirm that this node is still the leader.</summary>

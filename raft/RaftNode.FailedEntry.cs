@@ -19,15 +19,15 @@ public sealed partial class RaftNode
     /// The <see cref="Engine.Applier.RequestFingerprint"/> hashes of the requests whose log entries were skipped.
     /// </summary>
     public IReadOnlyCollection<ulong> FailedRequests =>
-        _stateMachine is { SkippedEntries: { Count: > 0 } gone }
-            ? [.. gone.Select(static record => record.Request)]
+        _stateMachine is { SkippedEntries: { Count: > 0 } skipped }
+            ? [.. skipped.Select(static record => record.Request)]
             : [];
 
     /// <summary>
     /// Collects the input for <see cref="FailedEntryPolicy"/>. Call this only while this node is blocked on an entry
     /// that it failed to apply.
     /// </summary>
-    public FailedEntryInfo Facts(MemberStatus own, IReadOnlyList<MemberStatus> others)
+    public FailedEntryInfo DescribeFailure(MemberStatus own, IReadOnlyList<MemberStatus> others)
     {
         var last = _stateMachine!.SkippedEntries.Concat(Log.Skips).Where(static record => !record.IsForced)
             .MaxBy(static record => record.RecordIndex);
@@ -45,7 +45,7 @@ public sealed partial class RaftNode
     public void TryAgain()
     {
         _failed.TryAgain();
-        Log.GoOn();
+        Log.ResumeApplying();
     }
 
     /// <summary>
@@ -65,12 +65,12 @@ public sealed partial class RaftNode
         }
 
         var record = new SkipEntryRecord(entry.Index, entry.Term, nowMs, entry.Request, isForced);
-        using var limited = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
-        limited.CancelAfter(SkipEntryTimeout);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
+        deadline.CancelAfter(SkipEntryTimeout);
         try
         {
             var stamped = new BinaryLogEntry { Content = record.Encode(), Term = term };
-            await Cluster.ReplicateAsync(stamped, limited.Token).ConfigureAwait(false);
+            await Cluster.ReplicateAsync(stamped, deadline.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception) when (!token.IsCancellationRequested)
@@ -108,7 +108,7 @@ public sealed partial class RaftNode
     /// <summary>
     /// Replaces this node's state with an offered checkpoint. False while its files are still being downloaded.
     /// </summary>
-    public async Task<bool> TakeCheckpointAsync(byte[] offer, CancellationToken token)
+    public async Task<bool> InstallCheckpointAsync(byte[] offer, CancellationToken token)
     {
         var checkpoint = CheckpointOffer.Decode(offer).Manifest.Id;
         if (!IsStopped || CommitIndex < checkpoint.Index)

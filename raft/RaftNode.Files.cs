@@ -5,18 +5,18 @@ public sealed partial class RaftNode
 {
     // How long a checkpoint is protected from deletion after the last download request. This is long because the
     // downloading node still has to load the checkpoint, which takes minutes for a large state.
-    private static readonly TimeSpan HoldMax = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan PinDuration = TimeSpan.FromMinutes(5);
 
-    private long _askedForFileAt = long.MinValue;
+    private long _fileRequestedAt = long.MinValue;
 
     /// <summary>The downloaded and total bytes of the current checkpoint download; (0, 0) if there is none.</summary>
     public (long Bytes, long TotalBytes) FetchProgress => _fetch.Progress;
 
     /// <summary>Why this node cannot download the checkpoint that it needs; null when it can or needs none.</summary>
-    public string? FetchObstacle => _fetch.BlockingReason;
+    public string? FetchBlockedReason => _fetch.BlockingReason;
 
     /// <summary>Deletes the files of an unfinished download, because the disk is almost full.</summary>
-    public async Task GiveUpDownloadAsync()
+    public async Task AbortDownloadAsync()
     {
         var gate = _stateMachine?.FilesGate;
         if (_fetch.IsComplete || _checkpoints.IsInstalling || (gate is not null && !gate.Wait(0)))
@@ -26,7 +26,7 @@ public sealed partial class RaftNode
 
         try
         {
-            await _fetch.GiveUpAsync().ConfigureAwait(false);
+            await _fetch.AbortAsync().ConfigureAwait(false);
         }
         finally
         {
@@ -41,7 +41,7 @@ public sealed partial class RaftNode
     /// </summary>
     public (string Path, long Length)? FindFile(long checkpoint, string path)
     {
-        Volatile.Write(ref _askedForFileAt, _options.Time.GetTimestamp());
+        Volatile.Write(ref _fileRequestedAt, _options.Time.GetTimestamp());
         return _checkpoints.Find(checkpoint, path);
     }
 
@@ -69,10 +69,10 @@ public sealed partial class RaftNode
 
     // Schedules the deletion of this node's state and log to free the given number of bytes. Returns false if that
     // would not free enough space, or would leave a log entry on less than a majority of nodes.
-    private bool RemovesState(long bytes)
+    private bool TryRemoveState(long bytes)
     {
-        var own = _checkpoints.FilesOf(_checkpoints.Current.Latest).Sum(static file => file.Length);
-        if (bytes > own || !Log.TryWithdraw(_options.IsSavedByOthers))
+        var stateBytes = _checkpoints.FilesOf(_checkpoints.Current.Latest).Sum(static file => file.Length);
+        if (bytes > stateBytes || !Log.TrySuspendAcks(_options.IsSavedByOthers))
         {
             return false;
         }
@@ -83,11 +83,11 @@ public sealed partial class RaftNode
         }
         catch (IOException)
         {
-            Log.Return();
+            Log.ResumeAcks();
             return false;
         }
 
-        MustStartAgain?.Invoke();
+        RestartRequired?.Invoke();
         return true;
     }
 
@@ -95,9 +95,9 @@ public sealed partial class RaftNode
     // retained, or that node would need a newer checkpoint as soon as its download finishes.
     private bool IsPreviousInUse()
     {
-        var askedAt = Volatile.Read(ref _askedForFileAt);
-        return askedAt != long.MinValue
-            && _options.Time.GetElapsedTime(askedAt) < HoldMax
+        var requestedAt = Volatile.Read(ref _fileRequestedAt);
+        return requestedAt != long.MinValue
+            && _options.Time.GetElapsedTime(requestedAt) < PinDuration
             && RetainedEntries < _options.RetainedEntriesMax
             && _options.Space() > 0;
     }

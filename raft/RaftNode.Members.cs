@@ -20,10 +20,10 @@ public sealed partial class RaftNode
     public ReadOnlyMemory<byte> MemberList => _members.Members.Bytes;
 
     /// <summary>True if the node with this ID was removed from the cluster.</summary>
-    public bool IsDismissed(string nodeId) => _members.Members.IsDismissed(nodeId);
+    public bool IsRemoved(string nodeId) => _members.Members.IsRemoved(nodeId);
 
     /// <inheritdoc/>
-    public bool IsDismissedName(string name) => _members.Members.IsDismissedName(name);
+    public bool IsRemovedName(string name) => _members.Members.IsRemovedName(name);
 
     /// <summary>
     /// Makes this node a member of a new cluster, before startup. Call this only if all members agree that this node
@@ -56,7 +56,7 @@ public sealed partial class RaftNode
     /// Makes this node the only member, so that it commits its whole log. Call before startup, and only if the other
     /// members are permanently gone.
     /// </summary>
-    public void StandAlone() => _members.Replace([_options.Self]);
+    public void ForceSingleMember() => _members.Replace([_options.Self]);
 
     /// <inheritdoc/>
     public Task<bool> AddMemberAsync(ClusterMember member, CancellationToken token) =>
@@ -67,16 +67,17 @@ public sealed partial class RaftNode
         ChangeAsync(cluster => cluster.RemoveMemberAsync(member, token), token);
 
     /// <inheritdoc/>
-    public Task TakeMembersAsync(ReadOnlyMemory<byte> list, long version)
+    public Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version)
     {
         var members = MemberSet.Decode(list.Span);
         return members.Find(_options.Self.NodeId) is null
             ? Task.CompletedTask
-            : SaveAsync(_members.TakeAsync(members, version, _stopping.Token));
+            : SaveAsync(_members.AdoptAsync(members, version, _stopping.Token));
     }
 
     /// <inheritdoc/>
-    public Task MoveMemberAsync(ClusterMember member) => SaveAsync(_members.MoveAsync(member, _stopping.Token));
+    public Task UpdateAddressAsync(ClusterMember member) =>
+        SaveAsync(_members.UpdateAddressAsync(member, _stopping.Token));
 
     private async Task SaveAsync(ValueTask<bool> saving)
     {
@@ -97,17 +98,17 @@ public sealed partial class RaftNode
         await Cluster.EnableStandbyModeAsync(token).ConfigureAwait(false);
 
     /// <inheritdoc/>
-    public async Task StandAgainAsync(CancellationToken token)
+    public async Task ResumeCandidacyAsync(CancellationToken token)
     {
-        _pace?.Reset();
+        _adaptiveTimeout?.Reset();
         await Cluster.RevertToNormalModeAsync(token).ConfigureAwait(false);
     }
 
     /// <inheritdoc/>
     public IDisposable PauseProposals()
     {
-        Interlocked.Increment(ref _holds);
-        return new CheckpointHold(this);
+        Interlocked.Increment(ref _proposalPauses);
+        return new ProposalPause(this);
     }
 
     private ValueTask OnMembersChanged(IClusterConfiguration<EndPoint> members, CancellationToken token)
@@ -131,15 +132,15 @@ public sealed partial class RaftNode
         }
     }
 
-    private sealed class CheckpointHold(RaftNode node) : IDisposable
+    private sealed class ProposalPause(RaftNode node) : IDisposable
     {
-        private int _isOver;
+        private int _isDisposed;
 
         public void Dispose()
         {
-            if (Interlocked.Exchange(ref _isOver, 1) == 0)
+            if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
             {
-                Interlocked.Decrement(ref node._holds);
+                Interlocked.Decrement(ref node._proposalPauses);
             }
         }
     }

@@ -11,17 +11,17 @@ public sealed partial class RaftNode
     // The maximum size of the unflushed entries held in memory. They can pile up on a slow disk, because a majority can
     // commit without this node.
     private const long UnflushedBytesMax = 64 << 20;
-    private static readonly TimeSpan FlushLook = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan FlushPollInterval = TimeSpan.FromMilliseconds(5);
 
     /// <inheritdoc/>
     public async Task<ProposalOutcome> ProposeAsync(ReadOnlyMemory<byte> entry, long term, object context)
     {
-        while (term >= 0 && MayPropose(term) && Log.UnflushedBytes > UnflushedBytesMax)
+        while (term >= 0 && CanPropose(term) && Log.UnflushedBytes > UnflushedBytesMax)
         {
-            await Task.Delay(FlushLook, _options.Time).ConfigureAwait(false);
+            await Task.Delay(FlushPollInterval, _options.Time).ConfigureAwait(false);
         }
 
-        if (term < 0 || !MayPropose(term))
+        if (term < 0 || !CanPropose(term))
         {
             return ProposalOutcome.NotAppended;
         }
@@ -58,12 +58,12 @@ public sealed partial class RaftNode
     public async Task<long> BarrierAsync(long term, CancellationToken token)
     {
         ThrowIfNotLeading(term);
-        using var limited = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
         var timeout = _options.Hooks.BarrierTimeout;
-        limited.CancelAfter(timeout);
+        deadline.CancelAfter(timeout);
         try
         {
-            await Cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong, limited.Token).ConfigureAwait(false);
+            await Cluster.ApplyReadBarrierAsync(ReadBarrierType.Strong, deadline.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException e) when (!token.IsCancellationRequested)
         {
@@ -87,10 +87,10 @@ public sealed partial class RaftNode
 
     /// <inheritdoc/>
     public Task<long> CheckpointAsync(CancellationToken token) =>
-        _checkpointer?.MakeAsync(token) ?? Task.FromResult(LatestCheckpointIndex);
+        _checkpointer?.TakeAsync(token) ?? Task.FromResult(LatestCheckpointIndex);
 
-    private bool MayPropose(long term) =>
-        term == LeaderTerm && Volatile.Read(ref _holds) == 0 && !_options.IsDiskHung();
+    private bool CanPropose(long term) =>
+        term == LeaderTerm && Volatile.Read(ref _proposalPauses) == 0 && !_options.IsDiskHung();
 
     private void ThrowIfNotLeading(long term)
     {
@@ -103,7 +103,7 @@ public sealed partial class RaftNode
     // Raises Leading once the new leader's initial no-op entry is applied, because all entries of earlier terms are
     // then applied too. The library appends that entry while it is still a candidate, and a sole member can apply it
     // before the library has finished its transition, so this waits for both.
-    private async Task AnnounceAsync(long term, long noOpIndex)
+    private async Task RaiseLeadingAsync(long term, long noOpIndex)
     {
         CancellationToken leadership;
         try

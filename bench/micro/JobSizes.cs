@@ -91,7 +91,7 @@ internal static class JobSizes
     {
         using var cut = engine.Host.TakeSnapshot();
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive);
-        return (Environment.WorkingSet, engine.BytesPut, cut.Length);
+        return (Environment.WorkingSet, engine.BytesWritten, cut.Length);
     }
 
     // Creates a job with an ID, because the SDK always assigns one.

@@ -117,13 +117,13 @@ internal static class LargeStates
     // Plans the next two minutes for schedules that need occurrences.
     private static void Plan(EntryFeeder feeder)
     {
-        while (feeder.Host.Read(static engine => engine.Planning.NeededOccurrences(SchedulesPerEntry))
+        while (feeder.Host.Read(static engine => engine.Planning.ListUnplanned(SchedulesPerEntry))
             is { Count: > 0 } needed)
         {
             feeder.Do(new PlanOccurrences([.. needed.Select(static schedule => new ScheduleStep(
                 schedule.Schedule, schedule.Revision, schedule.AfterMs, null,
                 [
-                    .. Enumerable.Range(1, schedule.Places)
+                    .. Enumerable.Range(1, schedule.OccurrencesMax)
                         .Select(i => ((schedule.AfterMs / MinuteMs) + i) * MinuteMs)
                         .Select(static ms => new PlannedOccurrence(ms, ms, OccurrenceKind.OnTime)),
                 ],

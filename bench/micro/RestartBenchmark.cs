@@ -46,7 +46,7 @@ internal static class RestartBenchmark
         took.Sort();
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,
-            $"| {state} | {engine.BytesPut >> 20} MB | {engine.DiskBytes >> 20} MB "
+            $"| {state} | {engine.BytesWritten >> 20} MB | {engine.DiskBytes >> 20} MB "
             + $"| {took[Starts / 2]:0} ms | {took[^1]:0} ms |"));
     }
 }

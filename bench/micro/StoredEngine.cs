@@ -42,7 +42,7 @@ internal sealed class StoredEngine : IDisposable
     public EntryFeeder Feeder { get; }
 
     /// <summary>Total bytes written to the store log.</summary>
-    public long BytesPut => _store.BytesPut;
+    public long BytesWritten => _store.BytesWritten;
 
     /// <summary>The current size of the store log.</summary>
     public long LogBytes => _compactor.LogBytes;
@@ -61,7 +61,7 @@ internal sealed class StoredEngine : IDisposable
     public void FillStoreMemory()
     {
         var large = new JobRecord { Seq = 1, Spec = new JobSpec { Body = new byte[LargePayloadBytes] } };
-        while (_store.BytesPut < StoreMemoryBytes)
+        while (_store.BytesWritten < StoreMemoryBytes)
         {
             _store.Put(large);
         }
@@ -70,7 +70,7 @@ internal sealed class StoredEngine : IDisposable
     /// <summary>Compacts the store log if worthwhile.</summary>
     public void Trim()
     {
-        while (_compactor.TryShorten(isSpaceShort: false) is not null)
+        while (_compactor.TryCompact(isSpaceShort: false) is not null)
         {
         }
     }
@@ -79,8 +79,8 @@ internal sealed class StoredEngine : IDisposable
     // neither of them needs.
     public async Task MakeCheckpointAsync()
     {
-        var isIndexDue = _store.BytesPut - _indexedAt >= LogBytesPerIndex;
-        _indexedAt = isIndexDue ? _store.BytesPut : _indexedAt;
+        var isIndexDue = _store.BytesWritten - _indexedAt >= LogBytesPerIndex;
+        _indexedAt = isIndexDue ? _store.BytesWritten : _indexedAt;
         _store.BeginCheckpoint(Host.AppliedIndex, isIndexDue);
         using (var file = File.Create(EngineFile))
         {

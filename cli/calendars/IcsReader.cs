@@ -174,7 +174,7 @@ internal sealed partial class IcsReader(int firstYear, int lastYear)
         zone = zones.WindowsZones.FirstOrDefault(each => each.Key == zone).Value ?? zone;
         return zones.HasZone(zone)
             ? time.AddMinutes(zones.OffsetMinutesAt(zone, time)).ToString("yyyyMMdd", CultureInfo.InvariantCulture)
-            : throw Error(start.Line, zones.WhyUnknown(zone));
+            : throw Error(start.Line, zones.DescribeUnknown(zone));
     }
 
     private static IEnumerable<DateOnly> DatesOf(Property property) =>

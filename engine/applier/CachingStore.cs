@@ -20,7 +20,7 @@ internal sealed class CachingStore(IJobStore store, JobCache jobs) : IJobStore
 
     public void Put(in JobRecord record)
     {
-        TestHooks.Storing?.Invoke(record);
+        TestHooks.BeforePutJob?.Invoke(record);
         _store.Put(record);
         if (jobs.IsRunning && record.DueMs - record.SubmittedMs <= DueWithinMs)
         {
@@ -37,10 +37,10 @@ internal sealed class CachingStore(IJobStore store, JobCache jobs) : IJobStore
         // Cache the jobs of a block only if they are already due. If they are due later, reading the block back from
         // the store is cheaper than caching each job.
         var isDue = jobs.IsRunning && record.DueMs <= record.SubmittedMs;
-        for (var i = 0; i < record.Count && (isDue || TestHooks.Storing is not null); i++)
+        for (var i = 0; i < record.Count && (isDue || TestHooks.BeforePutJob is not null); i++)
         {
             var job = record.JobAt(i);
-            TestHooks.Storing?.Invoke(job);
+            TestHooks.BeforePutJob?.Invoke(job);
             if (isDue)
             {
                 jobs.Add(job.IsPlain ? job : job.Copy());
@@ -52,7 +52,7 @@ internal sealed class CachingStore(IJobStore store, JobCache jobs) : IJobStore
 
     public void Put(in OutcomeRecord record)
     {
-        TestHooks.Ending?.Invoke(record);
+        TestHooks.BeforePutOutcome?.Invoke(record);
         _store.Put(record);
     }
 

@@ -6,10 +6,10 @@ namespace Sched.Engine.Applier;
 public sealed class DigestHistory
 {
     public const int Interval = 1_024;
-    private const int Kept = 16;
+    private const int DigestsMax = 16;
 
     // Guards the fields below, which the apply thread writes and other threads read.
-    private readonly Lock _marksLock = new();
+    private readonly Lock _digestsLock = new();
     private readonly Queue<ulong> _digests = new();
     private long _next;
 
@@ -18,7 +18,7 @@ public sealed class DigestHistory
     {
         get
         {
-            lock (_marksLock)
+            lock (_digestsLock)
             {
                 return (_next - _digests.Count, [.. _digests]);
             }
@@ -28,7 +28,7 @@ public sealed class DigestHistory
     /// <summary>Clears the history after the state was loaded from a snapshot at the given log index.</summary>
     public void Begin(long index)
     {
-        lock (_marksLock)
+        lock (_digestsLock)
         {
             _digests.Clear();
             _next = (index + Interval - 1) / Interval;
@@ -38,19 +38,19 @@ public sealed class DigestHistory
     /// <summary>
     /// Call before applying an entry. Records the current digest for each interval boundary that the entry crosses.
     /// </summary>
-    public void Pass(long index, Func<ulong> digest)
+    public void RecordUpTo(long index, Func<ulong> digest)
     {
         if (Volatile.Read(ref _next) * Interval >= index)
         {
             return;
         }
 
-        lock (_marksLock)
+        lock (_digestsLock)
         {
-            for (var now = digest(); _next * Interval < index; _next++)
+            for (var current = digest(); _next * Interval < index; _next++)
             {
-                _digests.Enqueue(now);
-                if (_digests.Count > Kept)
+                _digests.Enqueue(current);
+                if (_digests.Count > DigestsMax)
                 {
                     _digests.Dequeue();
                 }

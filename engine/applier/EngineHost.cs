@@ -18,10 +18,10 @@ public sealed class EngineHost : ILogApplier, IDisposable
     private JobEngine _engine;
 
     // False while an entry is being applied, and after a failed entry, which may be partially applied.
-    private bool _isWhole = true;
+    private bool _isConsistent = true;
 
     // The ID of the pinned snapshot; 0 for none.
-    private long _snapshot;
+    private long _pinnedSnapshot;
     private long _lastSnapshot;
     private long _appliedIndex;
     private long _appliedTerm;
@@ -51,7 +51,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
             static type => $"{type.Module.ModuleVersionId:N}"[..8]));
 
     /// <summary>Recent state digests, which nodes compare to detect divergence.</summary>
-    public DigestHistory Marks { get; } = new();
+    public DigestHistory Digests { get; } = new();
 
     /// <summary>Jobs that will soon be leased. The leader starts and stops this cache.</summary>
     public JobCache Jobs { get; init; } = new();
@@ -90,7 +90,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     {
         lock (_engineLock)
         {
-            MustBeWhole();
+            ThrowIfInconsistent();
             return read(_engine);
         }
     }
@@ -100,7 +100,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     {
         lock (_engineLock)
         {
-            MustBeWhole();
+            ThrowIfInconsistent();
             action(_engine);
         }
     }
@@ -113,10 +113,10 @@ public sealed class EngineHost : ILogApplier, IDisposable
     {
         lock (_engineLock)
         {
-            MustBeWhole();
-            EndSnapshot(_snapshot);
-            var number = _snapshot = ++_lastSnapshot;
-            return new HostSnapshot(() => EndSnapshot(number), _engine, _appliedIndex, _appliedTerm);
+            ThrowIfInconsistent();
+            ReleaseSnapshot(_pinnedSnapshot);
+            var number = _pinnedSnapshot = ++_lastSnapshot;
+            return new HostSnapshot(() => ReleaseSnapshot(number), _engine, _appliedIndex, _appliedTerm);
         }
     }
 
@@ -133,7 +133,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
         lock (_engineLock)
         {
             // Free the old state first: there may not be enough memory for both.
-            Empty();
+            Reset();
             Use(Load(input));
         }
     }
@@ -144,7 +144,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
         var engine = new JobEngine(_store);
         try
         {
-            var (index, term) = ReadSections(input, engine, isCheck: false);
+            var (index, term) = ReadSections(input, engine, verifyOnly: false);
             return new LoadedState(engine, index, term);
         }
         catch
@@ -171,7 +171,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     public void CheckSnapshot(Stream input)
     {
         using var engine = new JobEngine(_store);
-        ReadSections(input, engine, isCheck: true);
+        ReadSections(input, engine, verifyOnly: true);
     }
 
     /// <summary>
@@ -192,7 +192,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
         lock (_engineLock)
         {
             _store.UseStore(store);
-            Empty();
+            Reset();
         }
     }
 
@@ -205,13 +205,13 @@ public sealed class EngineHost : ILogApplier, IDisposable
     }
 
     // Does nothing if a newer snapshot has replaced this one.
-    private void EndSnapshot(long number)
+    private void ReleaseSnapshot(long number)
     {
         lock (_engineLock)
         {
-            if (number > 0 && number == _snapshot)
+            if (number > 0 && number == _pinnedSnapshot)
             {
-                _snapshot = 0;
+                _pinnedSnapshot = 0;
                 _engine.ReleaseSnapshot();
             }
         }
@@ -227,7 +227,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
                 : throw new FormatException(
                     $"Term mismatch in entry {index}: the log has term {term}, but the entry has {entry.Term}.");
         }
-        catch (Exception e) when (IsOfEntry(e))
+        catch (Exception e) when (IsCausedByEntry(e))
         {
             throw new EntryFailedException($"Entry {index} cannot be decoded: {e.Message}", e)
             {
@@ -242,17 +242,17 @@ public sealed class EngineHost : ILogApplier, IDisposable
         var effects = new Effects();
         lock (_engineLock)
         {
-            MustBeWhole();
-            Marks.Pass(index, () => _engine.Digest);
+            ThrowIfInconsistent();
+            Digests.RecordUpTo(index, () => _engine.Digest);
             var header = new EntryHeader(index, entry.Term, entry.ClockMs, entry.Level)
             {
                 Rewinds = entry.Rewinds,
                 Callers = entry.Callers,
             };
             effects.TrackChanges(_reportsChanges);
-            _isWhole = false;
+            _isConsistent = false;
             Apply(header, entry, results, effects);
-            _isWhole = true;
+            _isConsistent = true;
             Volatile.Write(ref _appliedTerm, entry.Term);
             Volatile.Write(ref _appliedIndex, index);
             var full = context is null ? [] : FindFullSessions(entry, results);
@@ -271,12 +271,13 @@ public sealed class EngineHost : ILogApplier, IDisposable
         {
             _engine.Apply(header, entry.Commands, results, effects);
         }
-        catch (Exception e) when (IsOfEntry(e))
+        catch (Exception e) when (IsCausedByEntry(e))
         {
             // The command that failed is the first one without a result. If every command has a result, the failure
             // came afterwards and is attributed to the first command.
-            var isOfReads = e is CorruptRecordException && results[0] is null;
-            var failed = Math.Max(0, isOfReads ? _engine.FindUnreadable(entry.Commands) : Array.IndexOf(results, null));
+            var isReadFailure = e is CorruptRecordException && results[0] is null;
+            var failed = Math.Max(
+                0, isReadFailure ? _engine.FindUnreadable(entry.Commands) : Array.IndexOf(results, null));
             var (command, caller) = (entry.Commands[failed], entry.Callers[failed]);
             throw new EntryFailedException($"Entry {header.Index} failed on {command.GetType().Name}: {e.Message}", e)
             {
@@ -293,7 +294,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     }
 
     // Disk and out-of-memory errors are local to this node, so they are not the entry's fault.
-    private static bool IsOfEntry(Exception error) => error is not (IOException or OutOfMemoryException);
+    private static bool IsCausedByEntry(Exception error) => error is not (IOException or OutOfMemoryException);
 
     // Finds the sessions whose grant was empty because they had no free slot. Other empty grants only hit the entry's
     // work budget and can be retried. Must run before the next entry is applied.
@@ -317,7 +318,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
 
     // Reads all sections of a snapshot. Also validates their order, because checksums do not catch writer bugs such as
     // a duplicated section. New section kinds must therefore be added at the end.
-    private static (long Index, long Term) ReadSections(Stream input, JobEngine engine, bool isCheck)
+    private static (long Index, long Term) ReadSections(Stream input, JobEngine engine, bool verifyOnly)
     {
         SectionKind[] kinds = [HostSnapshot.HostSection, .. EngineSnapshot.Sections.Select(HostSnapshot.KindOf)];
         var reader = new SnapshotReader(input, kinds);
@@ -339,7 +340,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
                 }
                 else
                 {
-                    engine.ReadSection((EngineSection)section.Id, reader.ReadBlock, isCheck);
+                    engine.ReadSection((EngineSection)section.Id, reader.ReadBlock, verifyOnly);
                 }
             }
             catch (Exception e) when (e is not (InvalidDataException or IOException or OutOfMemoryException
@@ -355,9 +356,9 @@ public sealed class EngineHost : ILogApplier, IDisposable
         return (index, term);
     }
 
-    private void MustBeWhole()
+    private void ThrowIfInconsistent()
     {
-        if (!_isWhole)
+        if (!_isConsistent)
         {
             throw new CorruptStateException(
                 $"The entry after {_appliedIndex} was partially applied, so this state is unusable. "
@@ -365,15 +366,15 @@ public sealed class EngineHost : ILogApplier, IDisposable
         }
     }
 
-    private void Empty() => Replace(new LoadedState(new JobEngine(_store), 0, 0));
+    private void Reset() => Replace(new LoadedState(new JobEngine(_store), 0, 0));
 
     private void Replace(LoadedState state)
     {
-        EndSnapshot(_snapshot);
+        ReleaseSnapshot(_pinnedSnapshot);
         _engine.Dispose();
         _engine = state.Engine;
-        _isWhole = true;
-        Marks.Begin(state.Index);
+        _isConsistent = true;
+        Digests.Begin(state.Index);
         Volatile.Write(ref _appliedIndex, state.Index);
         Volatile.Write(ref _appliedTerm, state.Term);
     }

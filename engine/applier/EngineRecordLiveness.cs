@@ -7,7 +7,7 @@ namespace Sched.Engine.Applier;
 /// </summary>
 public sealed class EngineRecordLiveness(EngineHost host) : IRecordLiveness
 {
-    public bool[] AreNeeded(ReadOnlyMemory<long> runs) => Ask(engine =>
+    public bool[] AreNeeded(ReadOnlyMemory<long> runs) => Query(engine =>
     {
         var needed = new bool[runs.Length];
         for (var i = 0; i < needed.Length; i++)
@@ -18,7 +18,7 @@ public sealed class EngineRecordLiveness(EngineHost host) : IRecordLiveness
         return needed;
     });
 
-    public bool[] AreSeen(ReadOnlyMemory<OutcomeRecord> ends) => Ask(engine =>
+    public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) => Query(engine =>
     {
         var seen = new bool[ends.Length];
         for (var i = 0; i < seen.Length; i++)
@@ -29,7 +29,7 @@ public sealed class EngineRecordLiveness(EngineHost host) : IRecordLiveness
         return seen;
     });
 
-    public bool[] AreDeleted(ReadOnlyMemory<OutcomeRecord> ends) => Ask(engine =>
+    public bool[] AreDeleted(ReadOnlyMemory<OutcomeRecord> ends) => Query(engine =>
     {
         var deleted = new bool[ends.Length];
         for (var i = 0; i < deleted.Length; i++)
@@ -40,25 +40,25 @@ public sealed class EngineRecordLiveness(EngineHost host) : IRecordLiveness
         return deleted;
     });
 
-    public bool IsSeen(in SessionRecord session)
+    public bool IsRetained(in SessionRecord session)
     {
         var closedMs = session.ClosedMs;
-        return Ask(engine => engine.Sessions.MayBeReferenced(closedMs));
+        return Query(engine => engine.Sessions.MayBeReferenced(closedMs));
     }
 
-    public bool IsSeen(in OutcomePage page)
+    public bool IsRetained(in OutcomePage page)
     {
         var (number, endedMs) = (OutcomePage.FirstOf(page.Number + 1) - 1, page.EndedMs);
-        return Ask(engine => engine.History.MayBeSeen(number, endedMs));
+        return Query(engine => engine.History.MayBeRetained(number, endedMs));
     }
 
-    public bool IsSeen(in PeriodRecord period)
+    public bool IsRetained(in PeriodRecord period)
     {
         var expiresMs = period.ExpiresMs;
-        return Ask(engine => engine.Clock.SteadyMs < expiresMs);
+        return Query(engine => engine.Clock.SteadyMs < expiresMs);
     }
 
-    private T Ask<T>(Func<JobEngine, T> question) => host.Read(engine => engine.IsBootstrapped
-        ? question(engine)
+    private T Query<T>(Func<JobEngine, T> query) => host.Read(engine => engine.IsBootstrapped
+        ? query(engine)
         : throw new InvalidOperationException("Cannot determine live records: the engine has no state."));
 }

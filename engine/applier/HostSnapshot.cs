@@ -13,14 +13,14 @@ public sealed class HostSnapshot : IDisposable
     private const int HostSectionBytes = 16;
     internal static readonly SectionKind HostSection = new(0x1000, "host", 1);
 
-    private readonly Action _end;
+    private readonly Action _release;
     private readonly byte[] _applied = new byte[HostSectionBytes];
     private readonly EngineSnapshot _engine;
 
     // The caller holds the engine's lock.
-    internal HostSnapshot(Action end, JobEngine engine, long index, long term)
+    internal HostSnapshot(Action release, JobEngine engine, long index, long term)
     {
-        _end = end;
+        _release = release;
         BinaryPrimitives.WriteInt64LittleEndian(_applied, index);
         BinaryPrimitives.WriteInt64LittleEndian(_applied.AsSpan(8), term);
         _engine = engine.TakeSnapshot();
@@ -45,7 +45,7 @@ public sealed class HostSnapshot : IDisposable
         writer.Finish();
     }
 
-    public void Dispose() => _end();
+    public void Dispose() => _release();
 
     internal static SectionKind KindOf(EngineSection section) => new((ushort)section, section.ToString(), 1);
 }

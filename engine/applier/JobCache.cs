@@ -53,7 +53,7 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
 
             if (_youngBytes + BytesOf(in job) > bytesMax / 2)
             {
-                Turn();
+                Rotate();
             }
 
             if (_young.TryAdd(job.Seq, job))
@@ -67,11 +67,11 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
     /// Evicts the jobs that were added before the previous call to this method. An evicted job is read from the store
     /// when it is leased.
     /// </summary>
-    public void DropOlder()
+    public void EvictOld()
     {
         lock (_jobsLock)
         {
-            Turn();
+            Rotate();
         }
     }
 
@@ -100,7 +100,7 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
         }
     }
 
-    private void Turn()
+    private void Rotate()
     {
         var isMostlyEmpty = _old.Count < _old.Capacity / 4 && _old.Capacity > EmptyTableMax;
         _old.Clear();
@@ -108,15 +108,15 @@ public sealed class JobCache(long bytesMax = JobCache.BytesMaxDefault)
         _youngBytes = 0;
     }
 
-    private static bool TryTake(Dictionary<long, JobRecord> half, long seq, out JobRecord job)
+    private static bool TryTake(Dictionary<long, JobRecord> generation, long seq, out JobRecord job)
     {
-        var isThere = half.Remove(seq, out job);
-        if (isThere && half.Count == 0 && half.Capacity > EmptyTableMax)
+        var isFound = generation.Remove(seq, out job);
+        if (isFound && generation.Count == 0 && generation.Capacity > EmptyTableMax)
         {
-            half.TrimExcess();
+            generation.TrimExcess();
         }
 
-        return isThere;
+        return isFound;
     }
 
     private static int BytesOf(in JobRecord job) =>

@@ -14,7 +14,7 @@ public sealed class SerialScheduler : TaskScheduler
     private readonly Queue<Task> _queue = new();
     private readonly bool _isPumpedByPool;
     private readonly int _ownerThread = Environment.CurrentManagedThreadId;
-    private bool _isPumpPlanned;
+    private bool _isPumpScheduled;
 
     /// <param name="isPumpedByPool">
     /// True: the thread pool runs the tasks. False: the owner calls <see cref="RunOne"/>.
@@ -68,15 +68,15 @@ public sealed class SerialScheduler : TaskScheduler
         {
             _queue.Enqueue(task);
             HasForeignTask |= !_isPumpedByPool && Environment.CurrentManagedThreadId != _ownerThread;
-            if (!_isPumpedByPool || _isPumpPlanned)
+            if (!_isPumpedByPool || _isPumpScheduled)
             {
                 return;
             }
 
-            _isPumpPlanned = true;
+            _isPumpScheduled = true;
         }
 
-        PlanPump();
+        SchedulePump();
     }
 
     protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
@@ -89,7 +89,8 @@ public sealed class SerialScheduler : TaskScheduler
         }
     }
 
-    private void PlanPump() => ThreadPool.UnsafeQueueUserWorkItem(static self => self.Pump(), this, preferLocal: false);
+    private void SchedulePump() =>
+        ThreadPool.UnsafeQueueUserWorkItem(static self => self.Pump(), this, preferLocal: false);
 
     private void Pump()
     {
@@ -105,11 +106,11 @@ public sealed class SerialScheduler : TaskScheduler
         {
             if (_queue.Count == 0)
             {
-                _isPumpPlanned = false;
+                _isPumpScheduled = false;
                 return;
             }
         }
 
-        PlanPump();
+        SchedulePump();
     }
 }

@@ -7,10 +7,10 @@ namespace Sched.Engine.Applier;
 internal static class TestHooks
 {
     /// <summary>Called before the engine stores a job. May throw.</summary>
-    public static Action<JobRecord>? Storing { get; set; }
+    public static Action<JobRecord>? BeforePutJob { get; set; }
 
     /// <summary>Called before the engine stores a job's outcome. May throw.</summary>
-    public static Action<OutcomeRecord>? Ending { get; set; }
+    public static Action<OutcomeRecord>? BeforePutOutcome { get; set; }
 
     /// <summary>Overrides the build identifier that this node reports.</summary>
     public static string? Build { get; set; }

@@ -58,10 +58,10 @@ public sealed partial class CompiledSchedule
                 return true;
             }
 
-            fireTimeMs = Math.Max(fireTimeMs, BeginOfDay(lastDay + 1) - 1);
+            fireTimeMs = Math.Max(fireTimeMs, StartOfDay(lastDay + 1) - 1);
         }
 
-        throw OutOfSteps();
+        throw TooManyExclusions();
     }
 
     /// <summary>Finds the last time before <paramref name="occurrenceMs"/> at which the schedule fires.</summary>
@@ -84,7 +84,7 @@ public sealed partial class CompiledSchedule
             fireTimeMs = Math.Min(fireTimeMs, EndOfDay(firstDay - 1));
         }
 
-        throw OutOfSteps();
+        throw TooManyExclusions();
     }
 
     /// <summary>
@@ -95,17 +95,17 @@ public sealed partial class CompiledSchedule
     /// <returns>
     /// The gap in milliseconds; null if no two fire times are closer than <paramref name="intervalMs"/>.
     /// </returns>
-    public long? FindCloser(long intervalMs)
+    public long? FindGapShorterThan(long intervalMs)
     {
         if (intervalMs <= 1_000 && Array.TrueForAll(_specs, static spec => spec is ZonedTimes))
         {
             return null;
         }
 
-        var closest = FindCloser(intervalMs, After);
+        var closest = FindGapShorterThan(intervalMs, After);
         for (var i = 0; i < _specs.Length && _specs.Length > 1 && closest is null; i++)
         {
-            closest = FindCloser(intervalMs, _specs[i].After);
+            closest = FindGapShorterThan(intervalMs, _specs[i].After);
         }
 
         return closest;
@@ -177,11 +177,11 @@ public sealed partial class CompiledSchedule
     }
 
     // Samples the fire times of the first two days only, which suffices because a pattern's times of day repeat daily.
-    private long? FindCloser(long intervalMs, Func<long, long> after)
+    private long? FindGapShorterThan(long intervalMs, Func<long, long> after)
     {
         var first = after(_startMs == long.MinValue ? -1 : _startMs - 1);
         var at = first;
-        for (var looked = 0; looked < Limits.GapsLookedAt && at < _endMs && at - first <= Limits.GapsWithinMs; looked++)
+        for (var i = 0; i < Limits.GapSamplesMax && at < _endMs && at - first <= Limits.GapsWithinMs; i++)
         {
             var next = after(at);
             if (next < _endMs && next - at < intervalMs)
@@ -236,7 +236,7 @@ public sealed partial class CompiledSchedule
     /// Returns an instant at or before the start of the local day. Near a clock change it may be earlier than the exact
     /// start.
     /// </summary>
-    private long BeginOfDay(int day)
+    private long StartOfDay(int day)
     {
         var local = (long)day * EpochDays.DaySeconds;
         var offset = int.MinValue;
@@ -286,14 +286,14 @@ public sealed partial class CompiledSchedule
         }
 
         var row = from.Current;
-        var isReal = row.FireTimeMs.HasValue;
-        rows.Enqueue(from, (row.OrderMs, isReal, isReal ? 0 : row.LocalMs, !row.Fires, row.Reason));
+        var exists = row.FireTimeMs.HasValue;
+        rows.Enqueue(from, (row.OrderMs, exists, exists ? 0 : row.LocalMs, !row.Fires, row.Reason));
     }
 
     private static long FloorSeconds(long milliseconds) =>
         milliseconds >= 0 ? milliseconds / 1_000 : -((999 - milliseconds) / 1_000);
 
-    private static CalendarException OutOfSteps() => new(
+    private static CalendarException TooManyExclusions() => new(
         CalendarError.BudgetExceeded,
         "exclude",
         0,

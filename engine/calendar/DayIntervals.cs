@@ -22,34 +22,34 @@ internal sealed class DayIntervals : LocalTimes
     public override long AtOrAfter(long local)
     {
         var day = EpochDays.DayOf(Math.Max(0, local));
-        var counted = day + ((_phase - (day % _days) + _days) % _days);
-        if (counted == day)
+        var matchingDay = day + ((_phase - (day % _days) + _days) % _days);
+        if (matchingDay == day)
         {
             foreach (var second in _seconds)
             {
                 if (At(day, second) >= local)
                 {
-                    return Within(At(day, second));
+                    return WithinRange(At(day, second));
                 }
             }
 
-            counted += _days;
+            matchingDay += _days;
         }
 
-        return Within(At(counted, _seconds[0]));
+        return WithinRange(At(matchingDay, _seconds[0]));
     }
 
     public override long AtOrBefore(long local)
     {
         if (local < 0)
         {
-            return NoneBehind;
+            return NoneBefore;
         }
 
         local = Math.Min(local, Limits.SecondsEnd - 1);
         var day = EpochDays.DayOf(local);
-        var counted = day - (((day - _phase) % _days) + _days) % _days;
-        if (counted == day)
+        var matchingDay = day - (((day - _phase) % _days) + _days) % _days;
+        if (matchingDay == day)
         {
             for (var i = _seconds.Length - 1; i >= 0; i--)
             {
@@ -59,13 +59,13 @@ internal sealed class DayIntervals : LocalTimes
                 }
             }
 
-            counted -= _days;
+            matchingDay -= _days;
         }
 
-        return counted < 0 ? NoneBehind : At(counted, _seconds[^1]);
+        return matchingDay < 0 ? NoneBefore : At(matchingDay, _seconds[^1]);
     }
 
     private static long At(int day, int second) => ((long)day * EpochDays.DaySeconds) + second;
 
-    private static long Within(long local) => local < Limits.SecondsEnd ? local : NoneAhead;
+    private static long WithinRange(long local) => local < Limits.SecondsEnd ? local : NoneAfter;
 }

@@ -14,7 +14,7 @@ public readonly record struct HashKey(string Namespace, string Name)
     private const ulong FnvPrime = 1_099_511_628_211;
 
     /// <summary>Hashes this key and the field name to a value from 0 to <paramref name="count"/> - 1.</summary>
-    internal int Below(string field, int count)
+    internal int HashToRange(string field, int count)
     {
         var hash = FnvOffset;
         Mix(ref hash, Namespace ?? "");

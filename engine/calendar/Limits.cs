@@ -41,7 +41,7 @@ internal static class Limits
 
     // The number of fire times sampled, within two days, to find a schedule's shortest interval between runs. A small
     // sample suffices because a cron pattern repeats after at most 60 values per field.
-    public const int GapsLookedAt = 100;
+    public const int GapSamplesMax = 100;
     public const long GapsWithinMs = 2 * 86_400_000;
 
     /// <summary>The maximum number of rules per schedule.</summary>

@@ -13,13 +13,13 @@ internal sealed class ListedTimes : LocalTimes
     {
         var index = Array.BinarySearch(_locals, local);
         index = index < 0 ? ~index : index;
-        return index < _locals.Length ? _locals[index] : NoneAhead;
+        return index < _locals.Length ? _locals[index] : NoneAfter;
     }
 
     public override long AtOrBefore(long local)
     {
         var index = Array.BinarySearch(_locals, local);
         index = index < 0 ? ~index - 1 : index;
-        return index >= 0 ? _locals[index] : NoneBehind;
+        return index >= 0 ? _locals[index] : NoneBefore;
     }
 }

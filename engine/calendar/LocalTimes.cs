@@ -6,9 +6,9 @@ namespace Sched.Calendar;
 /// </summary>
 internal abstract class LocalTimes
 {
-    /// <summary>Sentinels for "no match". NoneAhead sorts after all times, and NoneBehind before all times.</summary>
-    public const long NoneAhead = long.MaxValue;
-    public const long NoneBehind = long.MinValue;
+    /// <summary>Sentinels for "no match". NoneAfter sorts after all times, and NoneBefore before all times.</summary>
+    public const long NoneAfter = long.MaxValue;
+    public const long NoneBefore = long.MinValue;
 
     /// <summary>
     /// True if the pattern repeats at an interval, such as <c>*/15</c>. Such a pattern fires at every instant whose
@@ -17,12 +17,12 @@ internal abstract class LocalTimes
     public abstract bool IsIntervalLike { get; }
 
     /// <summary>
-    /// Returns the first local time in the set at or after the given one, or <see cref="NoneAhead"/>.
+    /// Returns the first local time in the set at or after the given one, or <see cref="NoneAfter"/>.
     /// </summary>
     public abstract long AtOrAfter(long local);
 
     /// <summary>
-    /// Returns the last local time in the set at or before the given one, or <see cref="NoneBehind"/>.
+    /// Returns the last local time in the set at or before the given one, or <see cref="NoneBefore"/>.
     /// </summary>
     public abstract long AtOrBefore(long local);
 

@@ -20,7 +20,7 @@ internal sealed class Zone
     /// </param>
     public Zone(long[] starts, int[] offsets)
     {
-        if (!IsSound(starts, offsets))
+        if (!IsValid(starts, offsets))
         {
             throw new CalendarException(
                 CalendarError.CorruptZones, "", 0, "A time zone has two offset changes that are too close together.");
@@ -83,7 +83,7 @@ internal sealed class Zone
     /// Checks that each segment is longer than the clock changes at its ends, so that no local time occurs three times
     /// and no two changes overlap. In real data the shortest segment is 167 hours and the largest change is 24 hours.
     /// </summary>
-    private static bool IsSound(long[] starts, int[] offsets)
+    private static bool IsValid(long[] starts, int[] offsets)
     {
         if (starts.Length == 0 || starts.Length != offsets.Length || starts.Length > ushort.MaxValue)
         {

@@ -91,7 +91,7 @@ public sealed class ZoneData
     /// Builds the error message for an unknown zone name. Suggests the correct name for a Windows zone name, a bare
     /// city name or incorrect casing.
     /// </summary>
-    public string WhyUnknown(string name)
+    public string DescribeUnknown(string name)
     {
         var near = WindowsZones
             .FirstOrDefault(zone => zone.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Value
@@ -111,7 +111,7 @@ public sealed class ZoneData
 
         if (!HasZone(name))
         {
-            throw new CalendarException(CalendarError.UnknownZone, "time_zone", 0, WhyUnknown(name));
+            throw new CalendarException(CalendarError.UnknownZone, "time_zone", 0, DescribeUnknown(name));
         }
 
         // Aliases share one Zone instance with their canonical name.

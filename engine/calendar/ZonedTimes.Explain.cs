@@ -11,20 +11,21 @@ internal sealed partial class ZonedTimes
         {
             var jump = _zone.JumpAtStart(segment);
             var start = _zone.Start(segment);
-            var plainFrom = Math.Max(from, start);
+            var regularFrom = Math.Max(from, start);
             if (jump > 0 && from < start + jump)
             {
                 // A time shifted out of the DST gap may fall between regular fire times, so the rows just after a
                 // forward clock change must be sorted.
-                plainFrom = Math.Min(start + jump, to);
-                var window = GapRows(segment, from, to).Concat(PlainRows(segment, Math.Max(from, start), plainFrom));
+                regularFrom = Math.Min(start + jump, to);
+                var window = GapRows(segment, from, to)
+                    .Concat(RegularRows(segment, Math.Max(from, start), regularFrom));
                 foreach (var row in OnePerOccurrence(window))
                 {
                     yield return row;
                 }
             }
 
-            foreach (var row in PlainRows(segment, plainFrom, Math.Min(to, _zone.End(segment))))
+            foreach (var row in RegularRows(segment, regularFrom, Math.Min(to, _zone.End(segment))))
             {
                 yield return row;
             }
@@ -70,7 +71,7 @@ internal sealed partial class ZonedTimes
         }
     }
 
-    private IEnumerable<Explanation> PlainRows(int segment, long from, long to)
+    private IEnumerable<Explanation> RegularRows(int segment, long from, long to)
     {
         var offset = _zone.Offset(segment);
         var secondPassEnd = _zone.Start(segment) - Math.Min(0, _zone.JumpAtStart(segment));

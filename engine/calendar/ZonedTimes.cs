@@ -31,7 +31,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         }
 
         var found = AtOrAfter(occurrenceMs < 0 ? 0 : (occurrenceMs / 1_000) + 1);
-        return found == LocalTimes.NoneAhead ? NoneAfter : found * 1_000;
+        return found == LocalTimes.NoneAfter ? NoneAfter : found * 1_000;
     }
 
     public override long Before(long occurrenceMs)
@@ -43,7 +43,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
 
         // Search backward from the last whole second before the given time.
         var found = AtOrBefore(Math.Min((occurrenceMs - 1) / 1_000, Limits.SecondsEnd - 1));
-        return found == LocalTimes.NoneBehind ? NoneBefore : found * 1_000;
+        return found == LocalTimes.NoneBefore ? NoneBefore : found * 1_000;
     }
 
     /// <summary>
@@ -64,20 +64,20 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         for (var segment = _zone.SegmentAt(occurrence); segment < _zone.Segments; segment++)
         {
             var found = FirstInSegment(segment, occurrence, out var local);
-            if (found != LocalTimes.NoneAhead)
+            if (found != LocalTimes.NoneAfter)
             {
-                return found < Limits.SecondsEnd ? found : LocalTimes.NoneAhead;
+                return found < Limits.SecondsEnd ? found : LocalTimes.NoneAfter;
             }
 
-            if (local == LocalTimes.NoneAhead && !IsShownAgain(segment, occurrence))
+            if (local == LocalTimes.NoneAfter && !WillRepeat(segment, occurrence))
             {
-                return LocalTimes.NoneAhead;
+                return LocalTimes.NoneAfter;
             }
 
             segment = SkipAhead(segment, occurrence, local);
         }
 
-        return LocalTimes.NoneAhead;
+        return LocalTimes.NoneAfter;
     }
 
     /// <summary>
@@ -90,7 +90,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         var start = _zone.Start(segment);
         var jump = _zone.JumpAtStart(segment);
         var from = Math.Max(occurrence, start) + offset;
-        var fromGap = LocalTimes.NoneAhead;
+        var fromGap = LocalTimes.NoneAfter;
         if (jump > 0 && _gap != GapPolicy.Skip && occurrence < start + jump)
         {
             fromGap = FirstFromGap(start, offset, jump, occurrence);
@@ -114,11 +114,11 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         if (_gap == GapPolicy.NextValid)
         {
             var isHit = occurrence <= start && _times.AtOrAfter(start + before) < start + offset;
-            return isHit ? start : LocalTimes.NoneAhead;
+            return isHit ? start : LocalTimes.NoneAfter;
         }
 
         var local = _times.AtOrAfter(Math.Max(occurrence, start) + before);
-        return local < start + offset ? local - before : LocalTimes.NoneAhead;
+        return local < start + offset ? local - before : LocalTimes.NoneAfter;
     }
 
     /// <summary>
@@ -143,7 +143,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
     /// </summary>
     private int SkipAhead(int segment, long occurrence, long local)
     {
-        if (IsShownAgain(segment, occurrence) || local == LocalTimes.NoneAhead)
+        if (WillRepeat(segment, occurrence) || local == LocalTimes.NoneAfter)
         {
             return segment;
         }
@@ -153,7 +153,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         return Math.Max(segment, reached - 1);
     }
 
-    private bool IsShownAgain(int segment, long occurrence)
+    private bool WillRepeat(int segment, long occurrence)
     {
         var jump = _zone.JumpAtEnd(segment);
         return jump < 0 && occurrence > _zone.End(segment) + jump;
@@ -164,22 +164,22 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         for (var segment = _zone.SegmentAt(occurrence); segment >= 0; segment--)
         {
             var found = LastInSegment(segment, occurrence, out var local);
-            if (found != LocalTimes.NoneBehind)
+            if (found != LocalTimes.NoneBefore)
             {
-                return found >= 0 ? found : LocalTimes.NoneBehind;
+                return found >= 0 ? found : LocalTimes.NoneBefore;
             }
 
-            if (local != LocalTimes.NoneBehind)
+            if (local != LocalTimes.NoneBefore)
             {
                 segment = SkipBack(segment, occurrence, local);
             }
-            else if (!WasShownBefore(segment, occurrence))
+            else if (!IsRepeated(segment, occurrence))
             {
-                return LocalTimes.NoneBehind;
+                return LocalTimes.NoneBefore;
             }
         }
 
-        return LocalTimes.NoneBehind;
+        return LocalTimes.NoneBefore;
     }
 
     /// <summary>
@@ -191,7 +191,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         var offset = _zone.Offset(segment);
         var start = _zone.Start(segment);
         var jump = _zone.JumpAtStart(segment);
-        var fromGap = LocalTimes.NoneBehind;
+        var fromGap = LocalTimes.NoneBefore;
         if (jump > 0 && _gap != GapPolicy.Skip)
         {
             fromGap = LastFromGap(start, offset, jump, occurrence);
@@ -200,7 +200,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         var to = Math.Min(LocalEnd(segment, offset) - 1, occurrence + offset);
         local = _times.AtOrBefore(to);
         var from = segment == 0 ? long.MinValue : start + offset - (jump < 0 && _isSecondPassSkipped ? jump : 0);
-        return local >= from && local != LocalTimes.NoneBehind ? Math.Max(fromGap, local - offset) : fromGap;
+        return local >= from && local != LocalTimes.NoneBefore ? Math.Max(fromGap, local - offset) : fromGap;
     }
 
     private long LastFromGap(long start, int offset, int jump, long occurrence)
@@ -208,16 +208,16 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
         var before = offset - jump;
         if (_gap == GapPolicy.NextValid)
         {
-            return _times.AtOrBefore(start + offset - 1) >= start + before ? start : LocalTimes.NoneBehind;
+            return _times.AtOrBefore(start + offset - 1) >= start + before ? start : LocalTimes.NoneBefore;
         }
 
         var local = _times.AtOrBefore(Math.Min(occurrence, start + jump - 1) + before);
-        return local >= start + before ? local - before : LocalTimes.NoneBehind;
+        return local >= start + before ? local - before : LocalTimes.NoneBefore;
     }
 
     private int SkipBack(int segment, long occurrence, long local)
     {
-        if (WasShownBefore(segment, occurrence))
+        if (IsRepeated(segment, occurrence))
         {
             return segment;
         }
@@ -232,7 +232,7 @@ internal sealed partial class ZonedTimes : OccurrenceTimes
     /// True if the given time falls in the repeated interval after clocks were set back. The previous segment then
     /// contains later local times, so a backward search must not skip that segment.
     /// </summary>
-    private bool WasShownBefore(int segment, long occurrence)
+    private bool IsRepeated(int segment, long occurrence)
     {
         var jump = _zone.JumpAtStart(segment);
         return jump < 0 && occurrence < _zone.Start(segment) - jump;

@@ -13,7 +13,7 @@ internal sealed class ApplyContext
     public int Level { get; set; }
 
     // A forward clock step larger than this starts a new era (see Era).
-    private const long StepMsOfEra = 600_000;
+    private const long EraStepThresholdMs = 600_000;
 
     // The current log entry's timestamp.
     private long _entryMs;
@@ -84,7 +84,7 @@ internal sealed class ApplyContext
     public ulong ResultsHash { get; set; }
 
     /// <summary>An order-independent hash of the stored state: the XOR of each item's hash.</summary>
-    public ulong FactsHash { get; set; }
+    public ulong StateHash { get; set; }
 
     public void Begin(in EntryHeader header, Effects effects)
     {
@@ -108,7 +108,7 @@ internal sealed class ApplyContext
         var byMs = toMs - ClockMs;
         Invariant.Holds(byMs >= 0);
         (ClockMs, SteppedMs) = (toMs, SteppedMs + byMs);
-        if (byMs > StepMsOfEra)
+        if (byMs > EraStepThresholdMs)
         {
             BeginEra(lastSeq, lastOutcome);
         }
@@ -142,24 +142,24 @@ internal sealed class ApplyContext
     public void AddResult(ulong hash) => ResultsHash = HashMixer.Chain(ResultsHash, hash);
 
     /// <summary>Adds a state item's hash to the digest, or removes it if it was added before.</summary>
-    public void ToggleFact(ulong hash) => FactsHash ^= hash;
+    public void ToggleStateHash(ulong hash) => StateHash ^= hash;
 
     private void BeginEra(long lastSeq, long lastOutcome) =>
         (Era, EraFirstSeq, OutcomeBeforeEra) = (Era + 1, lastSeq + 1, lastOutcome);
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        HashKey = fields.Pass(HashKey);
-        IsPaused = fields.Pass(IsPaused);
-        ClockMs = fields.Pass(ClockMs);
-        SteppedMs = fields.Pass(SteppedMs);
-        Rewinds = fields.Pass(Rewinds);
-        Era = fields.Pass(Era);
-        EraFirstSeq = fields.Pass(EraFirstSeq);
-        OutcomeBeforeEra = fields.Pass(OutcomeBeforeEra);
-        TermStartMs = fields.Pass(TermStartMs);
-        ResultsHash = fields.Pass(ResultsHash);
-        FactsHash = fields.Pass(FactsHash);
+        HashKey = fields.Serialize(HashKey);
+        IsPaused = fields.Serialize(IsPaused);
+        ClockMs = fields.Serialize(ClockMs);
+        SteppedMs = fields.Serialize(SteppedMs);
+        Rewinds = fields.Serialize(Rewinds);
+        Era = fields.Serialize(Era);
+        EraFirstSeq = fields.Serialize(EraFirstSeq);
+        OutcomeBeforeEra = fields.Serialize(OutcomeBeforeEra);
+        TermStartMs = fields.Serialize(TermStartMs);
+        ResultsHash = fields.Serialize(ResultsHash);
+        StateHash = fields.Serialize(StateHash);
     }
 
     /// <summary>The due time that a client requested, given as an absolute time or a delay from now.</summary>

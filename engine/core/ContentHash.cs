@@ -9,7 +9,7 @@ namespace Sched.Engine;
 public static class ContentHash
 {
     /// <summary>The hash of a job with this due time and body.</summary>
-    public delegate ulong HashOfJob(long dueMs, ReadOnlySpan<byte> body);
+    public delegate ulong JobHasher(long dueMs, ReadOnlySpan<byte> body);
 
     private const ulong Version = 1;
     private const int HeadBytes = 55;
@@ -18,13 +18,13 @@ public static class ContentHash
     // collision attacks, are hashed with the cluster's secret key instead.
     private static readonly HashKey Key = new(0x5363686564436f6eUL, 0x74656e7448617368UL);
 
-    public static ulong Of(in NewJob job, string queue) => Begin(in job, queue)(job.DueMs, job.Spec.Body.Span);
+    public static ulong Of(in NewJob job, string queue) => CreateHasher(in job, queue)(job.DueMs, job.Spec.Body.Span);
 
     /// <summary>Returns a hash function for jobs that match the given job except for due time and body.</summary>
-    public static HashOfJob Begin(in NewJob job, string queue)
+    public static JobHasher CreateHasher(in NewJob job, string queue)
     {
         var policy = job.Spec.Policy ?? RunPolicy.Unset;
-        var hasRare = HasRare(in job);
+        var hasRare = HasRareOptions(in job);
         var head = new byte[hasRare ? HeadBytes + sizeof(ulong) : HeadBytes];
         head[8] = job.DueIsDelay ? (byte)1 : (byte)0;
         head[9] = job.Spec.Priority;
@@ -36,7 +36,7 @@ public static class ContentHash
         BinaryPrimitives.WriteUInt64LittleEndian(head.AsSpan(39), Hash(job.Spec.Key.Span));
         if (hasRare)
         {
-            BinaryPrimitives.WriteUInt64LittleEndian(head.AsSpan(HeadBytes), HashOfRare(in job));
+            BinaryPrimitives.WriteUInt64LittleEndian(head.AsSpan(HeadBytes), HashRareOptions(in job));
         }
 
         return (dueMs, body) =>
@@ -53,7 +53,7 @@ public static class ContentHash
     /// </summary>
     /// <param name="owner">The submitter; 0 for all callers that may read every job.</param>
     /// <param name="hash">The hash of the job's content.</param>
-    public static ulong OfOwner(long owner, ulong hash) => hash ^ ((ulong)owner << 4);
+    public static ulong WithOwner(long owner, ulong hash) => hash ^ ((ulong)owner << 4);
 
     /// <summary>
     /// Hashes a batch job. Only the type and queue are hashed, so re-adding the job with a different payload is treated
@@ -92,13 +92,13 @@ public static class ContentHash
 
     // Whether the job sets any rarely used option. These options are hashed separately, so that most jobs avoid the
     // cost.
-    private static bool HasRare(in NewJob job) =>
+    private static bool HasRareOptions(in NewJob job) =>
         job.Spec.StartDeadlineMs != 0 || job.Spec.Unique is not null
         || !job.Spec.OnSuccess.IsEmpty || !job.Spec.OnDead.IsEmpty
         || job.Spec.Policy is { } policy
             && (policy.MaxAgeMs != 0 || policy.RunTimeoutMs != 0 || policy.IsAtMostOnce || !policy.Delays.IsEmpty);
 
-    private static ulong HashOfRare(in NewJob job)
+    private static ulong HashRareOptions(in NewJob job)
     {
         var policy = job.Spec.Policy ?? RunPolicy.Unset;
         Span<byte> rare = stackalloc byte[51 + (sizeof(long) * (Limits.DelaysMax + 1))];

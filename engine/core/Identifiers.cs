@@ -48,7 +48,7 @@ public readonly record struct NameKey(ulong High, ulong Low)
 {
     private const int PositionMask = (1 << JobIds.PositionBits) - 1;
 
-    public bool IsOfSeries => High >> 62 == 3;
+    public bool IsInSeries => High >> 62 == 3;
 
     /// <summary>The position of this ID in its series of consecutive job IDs.</summary>
     public int Position => (int)(Low & PositionMask);

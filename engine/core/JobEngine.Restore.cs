@@ -5,7 +5,7 @@ public sealed partial class JobEngine
 {
     // A restored cluster derives its first fencing token and sequence number from the milliseconds since this epoch
     // (2020-01-01). Both have 42 bits for that value, enough until 2159.
-    private const long CountedFromUnixMs = 1_577_836_800_000;
+    private const long CounterEpochUnixMs = 1_577_836_800_000;
     private const int MsBits = 42;
     private const int TokenBitsPerMs = 10;
     private const int SeqBitsPerMs = 6;
@@ -26,11 +26,11 @@ public sealed partial class JobEngine
     /// </param>
     /// <param name="unixMs">The current wall-clock time, in Unix milliseconds.</param>
     /// <param name="isPaused">See <see cref="IsPaused"/>.</param>
-    /// <param name="isOpen">Whether to disable authentication, for inspecting a backup.</param>
-    public void ContinueAs(Guid clusterId, long unixMs, bool isPaused, bool isOpen = false)
+    /// <param name="disablesAuth">Whether to disable authentication, for inspecting a backup.</param>
+    public void RestoreAsNewCluster(Guid clusterId, long unixMs, bool isPaused, bool disablesAuth = false)
     {
-        NeedsTokens &= !isOpen;
-        var ms = unixMs - CountedFromUnixMs;
+        NeedsTokens &= !disablesAuth;
+        var ms = unixMs - CounterEpochUnixMs;
         Invariant.Holds(ms is > 0 and < 1L << MsBits);
         (ClusterId, _entry.IsPaused) = (clusterId, isPaused);
         _leases.TokenCounter = Math.Max(_leases.TokenCounter, ms << TokenBitsPerMs);
@@ -45,7 +45,7 @@ public sealed partial class JobEngine
     }
 
     /// <summary>Resumes the clock from the given time. Does nothing if the cluster is not paused.</summary>
-    private Result Release(ResumeCluster release)
+    private Result Resume(ResumeCluster resume)
     {
         if (!IsPaused)
         {
@@ -53,6 +53,6 @@ public sealed partial class JobEngine
         }
 
         _entry.IsPaused = false;
-        return _timeAdvanceHandler.Step(new StepTime(release.ToMs));
+        return _timeAdvanceHandler.Step(new StepTime(resume.ToMs));
     }
 }

@@ -33,16 +33,16 @@ public sealed partial class JobEngine : ISnapshotPart
     /// <summary>Reads one section into an engine that has applied nothing yet.</summary>
     /// <param name="section">The section to read. All sections must be read, in order.</param>
     /// <param name="nextBlock">Returns the next bytes of the section, and an empty block at its end.</param>
-    /// <param name="isCheck">
+    /// <param name="verifyOnly">
     /// Decodes the section but discards most data, to verify a snapshot with little memory. The engine cannot be used
     /// afterwards.
     /// </param>
-    public void ReadSection(EngineSection section, Func<ReadOnlySpan<byte>> nextBlock, bool isCheck = false)
+    public void ReadSection(EngineSection section, Func<ReadOnlySpan<byte>> nextBlock, bool verifyOnly = false)
     {
-        var fields = new SnapshotFields(new SnapshotInput(nextBlock, isCheck));
+        var fields = new SnapshotFields(new SnapshotInput(nextBlock, verifyOnly));
         PartOf(section).SerializeFields(ref fields);
         Invariant.Holds(fields.IsAtEnd);
-        if (section == EngineSection.Schedules && !isCheck)
+        if (section == EngineSection.Schedules && !verifyOnly)
         {
             _scheduleRuns.Restore();
         }
@@ -64,7 +64,7 @@ public sealed partial class JobEngine : ISnapshotPart
         EngineSection.BulkOperations => _bulk,
         EngineSection.Audit => _audit,
         EngineSection.Alerts => _alerts,
-        EngineSection.Notices => _notices,
+        EngineSection.Notices => _notifications,
         EngineSection.Tokens => _tokens,
         EngineSection.Settings => _settings,
         EngineSection.Batches => _batches,
@@ -74,14 +74,14 @@ public sealed partial class JobEngine : ISnapshotPart
 
     void ISnapshotPart.SerializeFields(ref SnapshotFields fields)
     {
-        IsBootstrapped = fields.Pass(IsBootstrapped);
-        EpochUnixMs = fields.Pass(EpochUnixMs);
-        ClusterId = fields.Pass(ClusterId);
-        _entry.Level = fields.Pass(_entry.Level);
+        IsBootstrapped = fields.Serialize(IsBootstrapped);
+        EpochUnixMs = fields.Serialize(EpochUnixMs);
+        ClusterId = fields.Serialize(ClusterId);
+        _entry.Level = fields.Serialize(_entry.Level);
         UnsupportedFeatureLevelException.ThrowIfUnknown(_entry.Level);
-        NeedsTokens = fields.Pass(NeedsTokens);
-        LastIndex = fields.Pass(LastIndex);
-        LastTerm = fields.Pass(LastTerm);
+        NeedsTokens = fields.Serialize(NeedsTokens);
+        LastIndex = fields.Serialize(LastIndex);
+        LastTerm = fields.Serialize(LastTerm);
         _entry.SerializeFields(ref fields);
     }
 }

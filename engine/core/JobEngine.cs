@@ -40,7 +40,7 @@ public sealed partial class JobEngine : IDisposable
     private readonly TokenTable _tokens = new();
     private readonly ClusterSettings _settings = new();
     private readonly AlertTable _alerts = new();
-    private readonly NotificationTable _notices = new();
+    private readonly NotificationTable _notifications = new();
     private readonly AuditLog _audit;
     private readonly RunLookup _lookup;
     private readonly ClockRewinder _clockRewinder;
@@ -73,32 +73,33 @@ public sealed partial class JobEngine : IDisposable
         var schedules = _schedules = new ScheduleTable(entry, reads, pool, runs, queues, history, changes);
         var scheduleRuns = _scheduleRuns = new ScheduleRuns(entry, runs, batches, schedules);
         _audit = new AuditLog(entry, runs, new AuditSettings(entry, queues, zones, _bulk));
-        var moves = new RunTransitions(entry, reads, runs, queues, ready, leases, history, scheduleRuns);
+        var transitions = new RunTransitions(entry, reads, runs, queues, ready, leases, history, scheduleRuns);
         var clockRewinder = _clockRewinder = new ClockRewinder(entry, pool, runs, queues, ready, schedules);
         var lookup = _lookup = new RunLookup(entry, reads, runs, queues, leases, history, clockRewinder);
         var uniqueKeys = new UniqueKeys(entry, reads, runs, lookup);
-        var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, moves);
+        var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, transitions);
         var sweeper = new WheelSweeper(runs, schedules);
 
         _queueCommands = new QueueCommands(entry, queues, ready, _bulk, _builds, batches, _tokens, _settings);
         _jobMutationHandler = new JobMutationHandler(
-            entry, runs, queues, history, moves, lookup, uniqueKeys, scheduleRuns);
+            entry, runs, queues, history, transitions, lookup, uniqueKeys, scheduleRuns);
         _bulkOperationHandler = new BulkOperationHandler(
             entry, runs, queues, leases, history, lookup, _jobMutationHandler, _bulk);
         _batchHandler = new BatchHandler(entry, reads, runs, queues, batches, _bulkOperationHandler, scheduleRuns);
-        var runFactory = new RunFactory(entry, reads, runs, queues, ready, moves, uniqueKeys, _jobMutationHandler);
+        var runFactory = new RunFactory(
+            entry, reads, runs, queues, ready, transitions, uniqueKeys, _jobMutationHandler);
         _submitHandler = new SubmitHandler(entry, runs, queues, history, scheduleRuns, lookup, uniqueKeys, runFactory);
         _scheduleHandler = new ScheduleHandler(entry, reads, runs, queues, history, schedules, scheduleRuns, firing);
         _planHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, zones);
         _calendarHandler = new CalendarHandler(entry, queues, schedules);
         _grantHandler = new GrantHandler(entry, queues, ready, leases);
-        _ackHandler = new AckHandler(entry, reads, runs, queues, leases, history, moves, lookup);
-        _leaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, moves, lookup);
+        _ackHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
+        _leaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, transitions, lookup);
         _timeAdvanceHandler = new TimeAdvanceHandler(
             entry, runs, history, clockRewinder, new DueTicketHandler(runs, queues, ready, schedules),
-            [ready, firing, moves, _leaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), _calendarHandler],
+            [ready, firing, transitions, _leaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), _calendarHandler],
             [
-                zones.ForgetOldParts, changes.ForgetOld, _bulk.RemoveExpired, queues.ForgetDeleted,
+                zones.RemoveExpiredParts, changes.RemoveExpired, _bulk.RemoveExpired, queues.PurgeDeleted,
                 sweeper.SweepIfWasteful,
             ]);
 
@@ -114,7 +115,7 @@ public sealed partial class JobEngine : IDisposable
         Calendars = new CalendarQueries(_schedules.Calendars, _calendarHandler);
         Batches = new BatchQueries(_batches);
         BulkOperations = new BulkOperationQueries(_bulk);
-        Cluster = new ClusterQueries(_tokens, _settings, _alerts, _notices, _audit);
+        Cluster = new ClusterQueries(_tokens, _settings, _alerts, _notifications, _audit);
         Memory = new MemoryQueries(_pool, _queues, _schedules);
     }
 
@@ -150,7 +151,7 @@ public sealed partial class JobEngine : IDisposable
     public long LastTerm { get; private set; }
 
     /// <summary>Hash of all results and of the state. Equal on nodes that have applied the same entries.</summary>
-    public ulong Digest => HashMixer.Chain(_entry.ResultsHash, _entry.FactsHash);
+    public ulong Digest => HashMixer.Chain(_entry.ResultsHash, _entry.StateHash);
 
     /// <summary>
     /// The index of the job that the last <see cref="SubmitJobs"/> command was processing. If the command threw an
@@ -177,7 +178,7 @@ public sealed partial class JobEngine : IDisposable
         _queues.Versions.RemoveExpired();
         foreach (var command in commands)
         {
-            GiveRows(command);
+            ExpandLeaseBlocks(command);
         }
 
         _lookup.Prefetch(commands);
@@ -187,10 +188,10 @@ public sealed partial class JobEngine : IDisposable
 
             // Expand the command's lease blocks into rows again, because an earlier command in this log entry may have
             // leased more runs.
-            GiveRows(commands[i]);
-            var settings = _audit.Look(commands[i]);
+            ExpandLeaseBlocks(commands[i]);
+            var settings = _audit.CaptureSettings(commands[i]);
             results[i] = Apply(commands[i]);
-            _audit.Note(commands[i], results[i], settings);
+            _audit.Record(commands[i], results[i], settings);
             AddToDigest(results[i]);
         }
 
@@ -231,7 +232,7 @@ public sealed partial class JobEngine : IDisposable
     }
 
     // Expands compact lease blocks into one row per run, if the command may access their leases individually.
-    private void GiveRows(Command command)
+    private void ExpandLeaseBlocks(Command command)
     {
         switch (command)
         {
@@ -264,7 +265,7 @@ public sealed partial class JobEngine : IDisposable
     {
         if (command is Genesis == IsBootstrapped)
         {
-            return Result.Of(ResultCode.WrongEra);
+            return Result.Of(ResultCode.BootstrapOutOfOrder);
         }
 
         if (IsPaused && command is OpenSession or StepTime or RewindTime)
@@ -279,7 +280,7 @@ public sealed partial class JobEngine : IDisposable
 
         return command switch
         {
-            Genesis genesis => Found(genesis),
+            Genesis genesis => Bootstrap(genesis),
             NewTerm => BeginTerm(),
             PutNamespace put => _queueCommands.Put(put),
             PutQueue put => _queueCommands.Put(put),
@@ -300,10 +301,11 @@ public sealed partial class JobEngine : IDisposable
             OpenBatch open => _batchHandler.Open(open),
             CloseBatch close => _batchHandler.Close(close),
             AcceptBatch accept => _batchHandler.Accept(accept),
-            RecordAuditEvent note => Result.Of(CommandBounds.Hold(note) ? ResultCode.Done : ResultCode.OutOfBounds),
+            RecordAuditEvent audit =>
+                Result.Of(CommandBounds.IsValid(audit) ? ResultCode.Done : ResultCode.OutOfBounds),
             PutSchedules put => _scheduleHandler.Put(put),
             ChangeSchedules change => _scheduleHandler.Change(change),
-            PlanOccurrences next => _planHandler.Plan(next),
+            PlanOccurrences plan => _planHandler.Plan(plan),
             PutCalendar put => _calendarHandler.Put(put),
             DeleteCalendar delete => _calendarHandler.Delete(delete),
             InstallTimeZoneData install => _zones.Install(install),
@@ -312,12 +314,12 @@ public sealed partial class JobEngine : IDisposable
             RevokeTokens revoke => _tokens.Revoke(revoke),
             PutSetting put => _settings.Put(put),
             ChangeAlerts change => Change(change),
-            AckNotifications take => _notices.Take(take),
-            SilenceAlert quiet => _alerts.Quiet(quiet),
+            AckNotifications ack => _notifications.Ack(ack),
+            SilenceAlert silence => _alerts.Silence(silence),
             AdvanceTime advance => _timeAdvanceHandler.Advance(advance),
             StepTime step => _timeAdvanceHandler.Step(step),
-            RewindTime back => _timeAdvanceHandler.Rewind(back),
-            ResumeCluster release => Release(release),
+            RewindTime rewind => _timeAdvanceHandler.Rewind(rewind),
+            ResumeCluster resume => Resume(resume),
             OpenSession open => _leases.Open(open),
             ExpireSession expire => _leaseExpiryHandler.Expire(expire),
             GrantLeases grant => _grantHandler.Grant(grant),
@@ -338,7 +340,7 @@ public sealed partial class JobEngine : IDisposable
         return result;
     }
 
-    private Result Found(Genesis genesis)
+    private Result Bootstrap(Genesis genesis)
     {
         Invariant.Holds(_queues.NamespaceCount == 0);
         if (genesis.EpochUnixMs % MsPerDay != 0 || genesis.EpochUnixMs is < 0 or > EpochUnixMsMax
@@ -362,7 +364,7 @@ public sealed partial class JobEngine : IDisposable
         var result = _alerts.Change(change);
         if (result.Code == ResultCode.Done)
         {
-            _notices.Add(change.Notifications, _entry.ClockMs);
+            _notifications.Add(change.Notifications, _entry.ClockMs);
         }
 
         return result;

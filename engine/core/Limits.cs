@@ -86,7 +86,7 @@ public static class Limits
     /// The maximum number of ranges of already-fired occurrences that a schedule remembers, so that they do not fire
     /// again after a clock rewind. Each rewind adds one range.
     /// </summary>
-    public const int PassedPerSchedule = 8;
+    public const int FiredRangesPerSchedule = 8;
 
     /// <summary>The number of priority levels. Level 0 is the most urgent.</summary>
     public const int Priorities = 8;
@@ -125,7 +125,7 @@ public static class Limits
     /// A lease expires after this multiple of the run timeout. The margin is needed because a prefetched job may wait
     /// in the worker before its handler starts.
     /// </summary>
-    public const int DeadlineInMaxRuns = 2;
+    public const int LeaseDeadlineFactor = 2;
 
     /// <summary>
     /// The most that a new leader extends a lease deadline, so that an outage does not count as run time.
@@ -213,13 +213,13 @@ public static class Limits
     /// <summary>
     /// The maximum number of values that an application can store with its schedule set, one per declared schedule.
     /// </summary>
-    public const int RememberedPerSet = 1_000;
+    public const int StateValuesPerSet = 1_000;
 
     /// <summary>
     /// An application build that has not renewed its claim on its schedule set for this long is considered to have
     /// stopped running.
     /// </summary>
-    public const long BuildGoneMs = 10 * 60_000;
+    public const long BuildTimeoutMs = 10 * 60_000;
 
     /// <summary>
     /// The default minimum interval between a schedule's occurrences. It guards against typos such as <c>1ms</c> for
@@ -263,7 +263,7 @@ public static class Limits
     /// <summary>
     /// Repeated logins with the same caller and login name within this window produce one audit event.
     /// </summary>
-    public const long AuditLoginsJoinedMs = 3_600_000;
+    public const long AuditLoginMergeMs = 3_600_000;
 
     /// <summary>Audit retention: one quarter, as auditors typically require.</summary>
     public const long AuditKeptMs = 90 * 24 * 3_600_000L;
@@ -272,7 +272,7 @@ public static class Limits
     /// Repeated job actions by the same caller within this window are merged into one audit event. Otherwise an
     /// application that constantly cancels jobs would push operator actions out of the audit log.
     /// </summary>
-    public const long AuditJoinedMs = 60_000;
+    public const long AuditMergeMs = 60_000;
 
     /// <summary>
     /// A partial time zone data upload is discarded if the next part does not arrive within this time.
@@ -375,7 +375,7 @@ public static class Limits
     public const int AlertsMax = 1_000;
 
     /// <summary>The maximum number of alert notifications waiting for delivery.</summary>
-    public const int NoticesMax = 10_000;
+    public const int NotificationsMax = 10_000;
 
     public const int NotificationBytesMax = 4 * 1024;
 
@@ -428,13 +428,13 @@ public static class Limits
     /// The default session TTL of a polling worker. It is long because these workers send no keep-alives while a
     /// handler runs.
     /// </summary>
-    public const long HoldMsDefault = 5 * 60_000;
+    public const long PollTtlMsDefault = 5 * 60_000;
 
     /// <summary>The minimum session TTL of a polling worker.</summary>
-    public const long HoldMsMin = 10_000;
+    public const long PollTtlMsMin = 10_000;
 
     /// <summary>The maximum session TTL of a polling worker.</summary>
-    public const long HoldMsMax = 12 * 3_600_000;
+    public const long PollTtlMsMax = 12 * 3_600_000;
 
     /// <summary>The default retention of successful jobs. A queue can override it.</summary>
     public const int SuccessKeptHours = 24;

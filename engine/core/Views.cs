@@ -23,7 +23,7 @@ public readonly record struct QueueView(
     public long Throttled { get; init; }
 
     /// <summary>The policy for runs that specify no options.</summary>
-    public RunPolicy Rules => Defaults.Within(RunPolicy.Default);
+    public RunPolicy Rules => Defaults.WithDefaults(RunPolicy.Default);
 
     /// <summary>The number of attempts that have failed since the queue's last successful run.</summary>
     public long ConsecutiveFailures { get; init; }
@@ -144,7 +144,7 @@ public readonly record struct RunView(
     public bool MayHaveRunTwice { get; init; }
 
     /// <summary>How many workers were lost while holding the run, up to 255.</summary>
-    public int Vanishes { get; init; }
+    public int LostWorkers { get; init; }
 
     /// <summary>
     /// The sequence number of the older run with the same unique key that this run is waiting for; 0 for none.
@@ -157,10 +157,10 @@ public readonly record struct RunView(
 /// <param name="Revision">The schedule revision to plan occurrences for.</param>
 /// <param name="AfterMs">All occurrences up to this time are already planned.</param>
 /// <param name="PausedUntilMs">Occurrences up to this time are skipped, because the schedule was paused.</param>
-/// <param name="Places">The maximum number of additional occurrences that may be planned.</param>
+/// <param name="OccurrencesMax">The maximum number of additional occurrences that may be planned.</param>
 /// <param name="IsBackfill">Whether the schedule is a backfill.</param>
 public readonly record struct PlanningRequest(
-    long Schedule, long Revision, long AfterMs, long PausedUntilMs, int Places, bool IsBackfill)
+    long Schedule, long Revision, long AfterMs, long PausedUntilMs, int OccurrencesMax, bool IsBackfill)
 {
     /// <summary>See <see cref="ScheduleStep.ReplacesMs"/>.</summary>
     public long? ReplacesMs { get; init; }
@@ -180,7 +180,7 @@ public readonly record struct PlanningRequest(
     /// <summary>
     /// Whether <see cref="MovedAfterMs"/> is the schedule's creation, so that earlier occurrences need no outcome.
     /// </summary>
-    public bool HasFirstTimes { get; init; }
+    public bool IsFirstDefinition { get; init; }
 
     /// <summary>
     /// The time up to which a put must settle the occurrences of a schedule that moves them: the time of the put, or
@@ -195,7 +195,7 @@ public readonly record struct PlanningRequest(
     public long FinishedMs { get; init; }
 
     /// <summary>Occurrences that fired before a clock rewind. They do not fire again.</summary>
-    public IReadOnlyList<FiredRange> Passed { get; init; } = [];
+    public IReadOnlyList<FiredRange> FiredRanges { get; init; } = [];
 
     /// <summary>The job's payload size, rounded up to a power of two.</summary>
     public long BytesMax { get; init; }
@@ -211,7 +211,7 @@ public readonly record struct FiredRange(long FromMs, long ToMs)
 public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint Queue)
 {
     /// <summary>The maximum length of <see cref="RecentRuns"/>.</summary>
-    public const int RecentRunsMax = OccurrenceHistory.LinesMax;
+    public const int RecentRunsMax = OccurrenceHistory.RecentMax;
 
     /// <summary>Hash of the whole definition: <see cref="Engine.ContentHash"/>.</summary>
     public ulong ContentHash { get; init; }
@@ -226,7 +226,7 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
     public bool IsExhausted { get; init; }
 
     /// <summary>All occurrences up to this time are already planned.</summary>
-    public long KnownMs { get; init; }
+    public long PlannedUntilMs { get; init; }
 
     /// <summary>The upcoming occurrences that are planned but have not fired yet.</summary>
     public IReadOnlyList<PlannedOccurrence> Armed { get; init; } = [];
@@ -267,7 +267,7 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
     public long? LateSinceMs { get; init; }
 
     /// <summary>The median duration of recent successful runs; 0 if there are none.</summary>
-    public int UsualRunMs { get; init; }
+    public int TypicalRunMs { get; init; }
 
     /// <summary>Recent occurrences, newest first.</summary>
     public IReadOnlyList<OccurrenceEntry> RecentRuns { get; init; } = [];
@@ -283,8 +283,8 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
 /// <param name="Revision">Sequence number of the record that holds the schedule's name.</param>
 /// <param name="Namespace">The namespace.</param>
 /// <param name="Queue">The schedule's target queue.</param>
-/// <param name="AwaitedMs">The first due time after the schedule's last success.</param>
-public readonly record struct OverdueSchedule(long Revision, uint Namespace, uint Queue, long AwaitedMs);
+/// <param name="ExpectedSinceMs">The first due time after the schedule's last success.</param>
+public readonly record struct OverdueSchedule(long Revision, uint Namespace, uint Queue, long ExpectedSinceMs);
 
 /// <summary>When a schedule last succeeded.</summary>
 /// <param name="Revision">Sequence number of the record that holds the schedule's name.</param>

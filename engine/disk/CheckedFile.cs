@@ -18,7 +18,7 @@ public static class CheckedFile
         Check(HostSystem.Current.SyncData(handle), "fdatasync", path);
 
     /// <summary>Evicts a synced file from the page cache, so that the next read comes from disk.</summary>
-    public static void Forget(SafeHandle handle) => HostSystem.Current.Evict(handle);
+    public static void EvictFromCache(SafeHandle handle) => HostSystem.Current.Evict(handle);
 
     /// <summary>Fsyncs a file or directory by path.</summary>
     public static void FsyncPath(string path)
@@ -40,14 +40,14 @@ public static class CheckedFile
     /// </summary>
     public static void Replace(string path, ReadOnlySpan<byte> bytes)
     {
-        var fresh = path + ".tmp";
-        using (var handle = File.OpenHandle(fresh, FileMode.Create, FileAccess.Write))
+        var temporary = path + ".tmp";
+        using (var handle = File.OpenHandle(temporary, FileMode.Create, FileAccess.Write))
         {
             RandomAccess.Write(handle, bytes, 0);
-            Fsync(handle, fresh);
+            Fsync(handle, temporary);
         }
 
-        Rename(fresh, path);
+        Rename(temporary, path);
         FsyncPath(Path.GetDirectoryName(Path.GetFullPath(path))!);
     }
 

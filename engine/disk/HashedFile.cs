@@ -31,18 +31,18 @@ public sealed record HashedFile(string Path, long Length, ulong Hash)
 
     /// <summary>Compares the file with its hash.</summary>
     /// <param name="directory">The directory to which <see cref="Path"/> is relative.</param>
-    /// <param name="read">Called with the size of each block read. It may block to throttle the read.</param>
+    /// <param name="onRead">Called with the size of each block read. It may block to throttle the read.</param>
     /// <exception cref="IOException">The file is corrupt or missing; the message names it.</exception>
-    public void Verify(string directory, Action<int>? read = null)
+    public void Verify(string directory, Action<int>? onRead = null)
     {
         var path = System.IO.Path.Combine(directory, Path);
-        if (HashOf(path, Length, read) != Hash)
+        if (HashOf(path, Length, onRead) != Hash)
         {
             throw new IOException($"'{path}' is corrupt: its first {Length} bytes have changed.");
         }
     }
 
-    private static ulong HashOf(string path, long length, Action<int>? noted)
+    private static ulong HashOf(string path, long length, Action<int>? onRead)
     {
         using var file = CheckedFile.OpenRead(path);
         var hash = new XxHash3();
@@ -60,7 +60,7 @@ public sealed record HashedFile(string Path, long Length, ulong Hash)
 
                 hash.Append(block.AsSpan(0, read));
                 position += read;
-                noted?.Invoke(read);
+                onRead?.Invoke(read);
             }
         }
         finally

@@ -11,7 +11,7 @@ public sealed class IoThrottle(long bytesPerSecond)
 {
     private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(1);
 
-    private readonly long _begunAt = Stopwatch.GetTimestamp();
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
 
     /// <summary>The bytes counted so far.</summary>
     public long Bytes { get; private set; }
@@ -21,7 +21,7 @@ public sealed class IoThrottle(long bytesPerSecond)
     {
         get
         {
-            var ahead = TimeSpan.FromSeconds((double)Bytes / bytesPerSecond) - Stopwatch.GetElapsedTime(_begunAt);
+            var ahead = TimeSpan.FromSeconds((double)Bytes / bytesPerSecond) - Stopwatch.GetElapsedTime(_startedAt);
             return ahead > WaitMin ? ahead : TimeSpan.Zero;
         }
     }

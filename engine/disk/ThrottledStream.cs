@@ -10,7 +10,7 @@ public sealed class ThrottledStream : Stream
     private const int BytesPerStep = 16 << 20;
 
     private readonly string _path;
-    private readonly IoThrottle _pace;
+    private readonly IoThrottle _throttle;
     private readonly Func<bool> _isUrgent;
     private readonly CancellationToken _token;
     private readonly SafeFileHandle _file;
@@ -19,7 +19,7 @@ public sealed class ThrottledStream : Stream
     private ThrottledStream(
         string path, FileAccess access, long bytesPerSecond, Func<bool> isUrgent, CancellationToken token)
     {
-        (_path, _pace, _isUrgent, _token) = (path, new IoThrottle(bytesPerSecond), isUrgent, token);
+        (_path, _throttle, _isUrgent, _token) = (path, new IoThrottle(bytesPerSecond), isUrgent, token);
         _file = File.OpenHandle(path, access == FileAccess.Write ? FileMode.Create : FileMode.Open, access);
         CanWrite = access == FileAccess.Write;
     }
@@ -30,11 +30,11 @@ public sealed class ThrottledStream : Stream
 
     public override bool CanWrite { get; }
 
-    public override long Length => _pace.Bytes;
+    public override long Length => _throttle.Bytes;
 
     public override long Position
     {
-        get => _pace.Bytes;
+        get => _throttle.Bytes;
         set => throw new NotSupportedException();
     }
 
@@ -53,7 +53,7 @@ public sealed class ThrottledStream : Stream
     public static ThrottledStream OpenRead(string path, long bytesPerSecond, CancellationToken token)
     {
         var file = new ThrottledStream(path, FileAccess.Read, bytesPerSecond, static () => false, token);
-        CheckedFile.Forget(file._file);
+        CheckedFile.EvictFromCache(file._file);
         return file;
     }
 
@@ -101,7 +101,7 @@ public sealed class ThrottledStream : Stream
 
     private bool IsStepDone(int bytes)
     {
-        _pace.Add(bytes);
+        _throttle.Add(bytes);
         _stepBytes += bytes;
         var isDone = _stepBytes >= BytesPerStep;
         _stepBytes = isDone ? 0 : _stepBytes;
@@ -111,7 +111,7 @@ public sealed class ThrottledStream : Stream
     private void Wait()
     {
         _token.ThrowIfCancellationRequested();
-        if (_pace.Wait is var wait && wait > TimeSpan.Zero && !_isUrgent())
+        if (_throttle.Wait is var wait && wait > TimeSpan.Zero && !_isUrgent())
         {
             Thread.Sleep(wait);
         }

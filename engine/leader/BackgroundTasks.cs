@@ -6,7 +6,7 @@ namespace Sched.Leader;
 /// Runs the leader's fire-and-forget tasks and reports their unexpected failures to LeaderRuntime. If a failure went
 /// unnoticed, the node would remain leader with part of its work stopped.
 /// </summary>
-internal sealed class BackgroundTasks(SerialScheduler scheduler, TimeProvider time, Action<Exception> failed)
+internal sealed class BackgroundTasks(SerialScheduler scheduler, TimeProvider time, Action<Exception> onFailure)
 {
     public TimeProvider Time => time;
 
@@ -19,15 +19,15 @@ internal sealed class BackgroundTasks(SerialScheduler scheduler, TimeProvider ti
         }
         catch (Exception error)
         {
-            failed(error);
+            onFailure(error);
         }
     });
 
     /// <summary>Creates an unarmed timer whose action runs on the leader's scheduler.</summary>
-    /// <param name="ring">The action.</param>
+    /// <param name="callback">The action.</param>
     /// <param name="clock">The clock that drives the timer. Defaults to the node's clock.</param>
-    public ITimer NewTimer(Action ring, TimeProvider? clock = null) =>
-        (clock ?? time).CreateTimer(_ => Post(ring), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+    public ITimer NewTimer(Action callback, TimeProvider? clock = null) =>
+        (clock ?? time).CreateTimer(_ => Post(callback), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
 
     /// <summary>Lets a task run in the background and reports its failure.</summary>
     public void Watch(Task work)
@@ -46,7 +46,7 @@ internal sealed class BackgroundTasks(SerialScheduler scheduler, TimeProvider ti
         }
         catch (Exception error)
         {
-            failed(error);
+            onFailure(error);
         }
     }
 }

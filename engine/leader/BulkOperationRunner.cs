@@ -9,7 +9,7 @@ namespace Sched.Leader;
 /// previous leader stopped.
 /// </summary>
 internal sealed partial class BulkOperationRunner(
-    EngineHost host, ProposalLanes lanes, Func<IReadOnlyCollection<ulong>> failedRequests, BackgroundTasks own,
+    EngineHost host, ProposalLanes lanes, Func<IReadOnlyCollection<ulong>> failedRequests, BackgroundTasks tasks,
     TimeProvider time, LeaderOptions options, ILogger logger) : ILeaderPart
 {
     private bool _isActive;
@@ -36,7 +36,7 @@ internal sealed partial class BulkOperationRunner(
         if (_isActive && !_isRunning && options.NextBulkStep is not null)
         {
             _isRunning = true;
-            own.Watch(RunAsync(options.NextBulkStep));
+            tasks.Watch(RunAsync(options.NextBulkStep));
         }
     }
 
@@ -46,15 +46,15 @@ internal sealed partial class BulkOperationRunner(
         {
             // Run one step of each operation in turn, so that a small operation does not wait for a large one to
             // finish.
-            foreach (var change in running)
+            foreach (var operation in running)
             {
                 try
                 {
                     // Propose the step in the bulk operation's name rather than the leader's. If the step cannot be
                     // applied, only this operation stops, whereas a failed leader command would halt the whole cluster.
-                    Command next = HasFailed(change) ? Stop(change) : await nextStep(change);
+                    Command next = HasFailed(operation) ? Stop(operation) : await nextStep(operation);
 
-                    var code = (await lanes.ProposeAsync($"change {change.Command.Id}", next)).Result.Code;
+                    var code = (await lanes.ProposeAsync($"change {operation.Command.Id}", next)).Result.Code;
                     if (code == ResultCode.StepRejected)
                     {
                         // The step was already applied, or the operation was stopped.
@@ -68,7 +68,7 @@ internal sealed partial class BulkOperationRunner(
                 catch (Exception error)
                 {
                     // Retrying is safe: if the step was applied anyway, the engine rejects the duplicate.
-                    Log.CannotStep(logger, change.Command.Id, error);
+                    Log.CannotStep(logger, operation.Command.Id, error);
                     await Task.Delay(options.RetryDelay, time);
                 }
             }
@@ -77,10 +77,10 @@ internal sealed partial class BulkOperationRunner(
         _isRunning = false;
     }
 
-    private bool HasFailed(BulkView change) =>
-        failedRequests().Contains(RequestFingerprint.Of(new BulkStep(change.Number, 0, [], default)));
+    private bool HasFailed(BulkView operation) =>
+        failedRequests().Contains(RequestFingerprint.Of(new BulkStep(operation.Number, 0, [], default)));
 
-    private static StopBulkOperation Stop(BulkView change) => new(change.Command.Namespace, change.Command.Id);
+    private static StopBulkOperation Stop(BulkView operation) => new(operation.Command.Namespace, operation.Command.Id);
 
     private IReadOnlyList<BulkView> ListRunning() => host.Read(static engine => engine.BulkOperations.ListRunning());
 

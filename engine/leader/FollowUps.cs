@@ -23,14 +23,14 @@ internal sealed partial class FollowUps(
 {
     // The maximum number of follow-up jobs submitted concurrently, chosen so that together they are no larger than
     // about one maximum-size client request.
-    private const int TogetherMax = 64;
+    private const int ConcurrencyMax = 64;
 
     // The maximum number of bytes of the parent job's result or error that are copied into a header of the follow-up
     // job. The text is cut further if the headers would exceed their total size limit.
     private const int TextBytesMax = 1_024;
     private const int HeaderBytesMax = 4_096;
-    private const string TextOfResult = "sched-parent-result";
-    private const string TextOfError = "sched-parent-error";
+    private const string ResultHeader = "sched-parent-result";
+    private const string ErrorHeader = "sched-parent-error";
 
     // Follow-ups whose records are corrupt on this node. This leader skips them, and they stay pending so that a later
     // leader can submit them.
@@ -70,12 +70,12 @@ internal sealed partial class FollowUps(
 
     private async Task RunAsync()
     {
-        while (_isActive && List() is var owed && owed.Count + _deferred.Count > 0)
+        while (_isActive && ListPending() is var pending && pending.Count + _deferred.Count > 0)
         {
             try
             {
-                await Task.WhenAll(owed.Select(TrySubmitAsync));
-                if (owed.Count > 0 && List().Contains(owed[0]))
+                await Task.WhenAll(pending.Select(TrySubmitAsync));
+                if (pending.Count > 0 && ListPending().Contains(pending[0]))
                 {
                     throw new InvalidOperationException("The submit was applied, but the follow-up is still pending.");
                 }
@@ -83,12 +83,12 @@ internal sealed partial class FollowUps(
             catch (Exception error)
             {
                 // Retry after any error: unsubmitted follow-ups remain pending in the engine.
-                Log.CannotSubmit(logger, owed.Count, error);
-                _deferred.UnionWith(owed);
+                Log.CannotSubmit(logger, pending.Count, error);
+                _deferred.UnionWith(pending);
                 await Task.Delay(options.RetryDelay, time);
             }
 
-            if (owed.Count < TogetherMax)
+            if (pending.Count < ConcurrencyMax)
             {
                 _deferred.Clear();
             }
@@ -97,58 +97,58 @@ internal sealed partial class FollowUps(
         _isRunning = false;
     }
 
-    private IReadOnlyList<FollowUp> List() =>
+    private IReadOnlyList<FollowUp> ListPending() =>
     [
-        .. host.Read(engine => engine.History.ListFollowUps(TogetherMax + _unreadable.Count + _deferred.Count))
-            .Where(owed => !_unreadable.Contains(owed) && !_deferred.Contains(owed)).Take(TogetherMax),
+        .. host.Read(engine => engine.History.ListFollowUps(ConcurrencyMax + _unreadable.Count + _deferred.Count))
+            .Where(pending => !_unreadable.Contains(pending) && !_deferred.Contains(pending)).Take(ConcurrencyMax),
     ];
 
-    private async Task TrySubmitAsync(FollowUp owed)
+    private async Task TrySubmitAsync(FollowUp pending)
     {
         try
         {
-            await SubmitAsync(owed);
+            await SubmitAsync(pending);
         }
         catch (CorruptRecordException)
         {
-            _unreadable.Add(owed);
+            _unreadable.Add(pending);
         }
     }
 
-    private async Task SubmitAsync(FollowUp owed)
+    private async Task SubmitAsync(FollowUp pending)
     {
-        var job = await reader.ReadJobAsync(owed.Seq);
+        var job = await reader.ReadJobAsync(pending.Seq);
         var (space, key, epochUnixMs, batch) = host.Read(engine => (
             engine.Namespaces.NameOf(job.Namespace), engine.HashKey, engine.EpochUnixMs,
-            owed.IsOfBatch ? engine.Batches.Find(owed.Seq) : null));
-        var end = batch is { IsOfRun: false } ? default : await reader.ReadOutcomeAsync(job.Seq);
+            pending.IsForBatch ? engine.Batches.Find(pending.Seq) : null));
+        var outcome = batch is { BelongsToRun: false } ? default : await reader.ReadOutcomeAsync(job.Seq);
         var (parent, parentQueue) = batch switch
         {
-            null => (job.Spec, host.Read(engine => engine.Queues.Get(end.Queue).Name)),
+            null => (job.Spec, host.Read(engine => engine.Queues.Get(outcome.Queue).Name)),
             { FirstJob: 0 } => (job.Spec, "default"),
             _ => ((await reader.ReadJobAsync(batch.FirstJob)).Spec, batch.FirstQueue),
         };
-        var facts = batch is { IsOfRun: false } ? [] : FactsOf(in job, in end, parentQueue, epochUnixMs);
-        AddFacts(batch, facts);
+        var metadata = batch is { BelongsToRun: false } ? [] : MetadataOf(in job, in outcome, parentQueue, epochUnixMs);
+        AddMetadata(batch, metadata);
 
         // The follow-up inherits the parent's queue, fairness key and headers unless it sets its own. For a batch's
         // follow-up, the parent is the batch's first job.
-        var next = FollowUpTemplate.Read(owed.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead);
+        var next = FollowUpTemplate.Read(pending.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead);
         var body = JobBody.Read(next.Job.Body);
         var queue = next.Queue.Length > 0 ? next.Queue : parentQueue;
         var fairnessKey = next.Job.Key.IsEmpty ? parent.Key : next.Job.Key;
-        var headers = Join(JobBody.Read(parent.Body).Headers, body.Headers, facts);
+        var headers = MergeHeaders(JobBody.Read(parent.Body).Headers, body.Headers, metadata);
         var bytes = new ArrayBufferWriter<byte>();
 
         // The result is copied, so that the follow-up needs neither a role to read its parent nor the parent's record.
-        body = body with { ParentResult = end.State == RunState.Succeeded ? end.Detail : default };
+        body = body with { ParentResult = outcome.State == RunState.Succeeded ? outcome.Detail : default };
         (body with { Headers = headers, Owner = JobBody.Read(job.Spec.Body).Owner }).Write(bytes);
         var spec = new NewJob
         {
-            Id = JobIds.TextOfFollowUp(key, owed),
+            Id = JobIds.FollowUpIdOf(key, pending),
             DueMs = next.DueIsDelay ? next.DueMs : Math.Max(0, next.DueMs - epochUnixMs),
             DueIsDelay = next.DueIsDelay,
-            Follows = owed,
+            Follows = pending,
             Spec = next.Job with { Key = fairnessKey, Body = bytes.WrittenMemory },
         };
         spec = spec with { ContentHash = ContentHash.Of(in spec, queue) };
@@ -161,72 +161,72 @@ internal sealed partial class FollowUps(
     }
 
     // Builds headers that describe the parent job, for use in notifications such as emails.
-    private static Dictionary<string, string> FactsOf(
-        in JobRecord parent, in OutcomeRecord end, string queue, long epochUnixMs)
+    private static Dictionary<string, string> MetadataOf(
+        in JobRecord parent, in OutcomeRecord outcome, string queue, long epochUnixMs)
     {
-        var facts = new Dictionary<string, string>(StringComparer.Ordinal)
+        var metadata = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["sched-parent"] = IdOf(in parent),
             ["sched-parent-type"] = JobBody.Read(parent.Spec.Body).Type,
             ["sched-parent-queue"] = queue,
-            ["sched-parent-state"] = NameOf(end.State),
+            ["sched-parent-state"] = NameOf(outcome.State),
         };
         if (parent.Occurrence is { } occurrence)
         {
-            facts["sched-parent-schedule"] = Encoding.UTF8.GetString(occurrence.Name.Span);
-            facts["sched-parent-fire-time"] = DateTimeOffset.FromUnixTimeMilliseconds(
+            metadata["sched-parent-schedule"] = Encoding.UTF8.GetString(occurrence.Name.Span);
+            metadata["sched-parent-fire-time"] = DateTimeOffset.FromUnixTimeMilliseconds(
                 epochUnixMs + occurrence.FireTimeMs)
                 .ToString("yyyy-MM-dd'T'HH:mm:ss.FFF'Z'", CultureInfo.InvariantCulture);
             if (JobBody.Read(parent.Spec.Body).TimeZone is { Length: > 0 } zone)
             {
-                facts["sched-parent-time-zone"] = zone;
+                metadata["sched-parent-time-zone"] = zone;
             }
         }
 
         // Omit a result that is not valid UTF-8, because header values must be text.
-        var isSuccess = end.State == RunState.Succeeded;
-        if (!end.Detail.IsEmpty && (!isSuccess || Utf8.IsValid(end.Detail.Span)))
+        var isSuccess = outcome.State == RunState.Succeeded;
+        if (!outcome.Detail.IsEmpty && (!isSuccess || Utf8.IsValid(outcome.Detail.Span)))
         {
-            facts[isSuccess ? TextOfResult : TextOfError] =
-                Encoding.UTF8.GetString(Utf8Text.Cut(end.Detail, TextBytesMax).Span);
+            metadata[isSuccess ? ResultHeader : ErrorHeader] =
+                Encoding.UTF8.GetString(Utf8Text.Cut(outcome.Detail, TextBytesMax).Span);
         }
 
-        return facts;
+        return metadata;
     }
 
-    private static void AddFacts(BatchView? batch, Dictionary<string, string> facts)
+    private static void AddMetadata(BatchView? batch, Dictionary<string, string> metadata)
     {
         if (batch is not null)
         {
-            facts["sched-batch"] = batch.Name;
-            facts["sched-batch-jobs"] = batch.Members.ToString(CultureInfo.InvariantCulture);
+            metadata["sched-batch"] = batch.Name;
+            metadata["sched-batch-jobs"] = batch.Members.ToString(CultureInfo.InvariantCulture);
             foreach (var (state, count) in batch.Ended.Index().Where(static ended => ended.Item > 0))
             {
-                facts[$"sched-batch-{NameOf((RunState)state).ToLowerInvariant()}"] =
+                metadata[$"sched-batch-{NameOf((RunState)state).ToLowerInvariant()}"] =
                     count.ToString(CultureInfo.InvariantCulture);
             }
 
             if (batch.Rejected > 0)
             {
-                facts["sched-batch-rejected"] = batch.Rejected.ToString(CultureInfo.InvariantCulture);
+                metadata["sched-batch-rejected"] = batch.Rejected.ToString(CultureInfo.InvariantCulture);
             }
         }
     }
 
     // Merges the headers of a follow-up job. Its own headers override those inherited from the parent. The parent's
     // "sched-" headers are not inherited, because they describe the parent's own parent.
-    private static KeyValuePair<string, string>[] Join(
-        KeyValuePair<string, string>[] parent, KeyValuePair<string, string>[] own, Dictionary<string, string> facts)
+    private static KeyValuePair<string, string>[] MergeHeaders(
+        KeyValuePair<string, string>[] parent, KeyValuePair<string, string>[] own, Dictionary<string, string> metadata)
     {
         var headers = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var inherited = parent.Where(
             static header => !header.Key.StartsWith("sched-", StringComparison.OrdinalIgnoreCase));
-        foreach (var (name, value) in inherited.Concat(own).Concat(facts))
+        foreach (var (name, value) in inherited.Concat(own).Concat(metadata))
         {
             headers[name] = value;
         }
 
-        foreach (var text in new[] { TextOfResult, TextOfError })
+        foreach (var text in new[] { ResultHeader, ErrorHeader })
         {
             if (headers.Remove(text, out var value)
                 && HeaderBytesMax - text.Length - headers.Sum(BytesOf) is > 0 and var left)

@@ -113,7 +113,7 @@ public sealed record LeaderOptions
     /// The clock used to detect unresponsive workers. Defaults to the node's clock. Tests that jump the node's clock
     /// forward supply a separate one, because otherwise the jump would expire every worker session.
     /// </summary>
-    public TimeProvider? SilenceClock { get; init; }
+    public TimeProvider? SessionClock { get; init; }
 
     /// <summary>The delay before retrying after a failure.</summary>
     public TimeSpan RetryDelay { get; init; } = TimeSpan.FromMilliseconds(50);

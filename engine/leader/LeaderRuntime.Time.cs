@@ -15,7 +15,8 @@ public sealed partial class LeaderRuntime
     public long NowMs => Term >= 0 ? _clock.NowMs() : _host.Read(static engine => engine.Clock.NowMs);
 
     /// <summary>The time since this node was leader or last heard from a leader.</summary>
-    public TimeSpan SilentFor => IsLeading ? TimeSpan.Zero : TimeSpan.FromTicks(_time.BootTicks() - _receivedTimeAt);
+    public TimeSpan TimeWithoutLeader =>
+        IsLeading ? TimeSpan.Zero : TimeSpan.FromTicks(_time.BootTicks() - _receivedTimeAt);
 
     /// <summary>True if this node is the leader of a cluster that is paused after a restore.</summary>
     public bool IsPaused => IsLeading && _clock.IsPaused;
@@ -24,35 +25,35 @@ public sealed partial class LeaderRuntime
     public TimeSpan TimeError => IsLeading ? _clock.Error : TimeSpan.Zero;
 
     /// <summary>Call this on receiving the cluster time from a leader.</summary>
-    public void ReceiveTime(ClusterTime told)
+    public void ReceiveTime(ClusterTime received)
     {
-        ArgumentNullException.ThrowIfNull(told);
+        ArgumentNullException.ThrowIfNull(received);
         if (_receivedTime is null
-            || (told.Rewinds, told.Term).CompareTo((_receivedTime.Rewinds, _receivedTime.Term)) >= 0)
+            || (received.Rewinds, received.Term).CompareTo((_receivedTime.Rewinds, _receivedTime.Term)) >= 0)
         {
-            (_receivedTime, _receivedTimeAt) = (told, _time.BootTicks());
+            (_receivedTime, _receivedTimeAt) = (received, _time.BootTicks());
         }
     }
 
     /// <summary>
     /// Tells the leader what time the members' clocks agree on, and starts correcting cluster time if it is off.
     /// </summary>
-    /// <param name="right">The agreed time; null if the clocks disagree or have not agreed for long enough.</param>
+    /// <param name="agreed">The agreed time; null if the clocks disagree or have not agreed for long enough.</param>
     /// <param name="mayRewind">Whether cluster time may be rewound if it is far ahead.</param>
-    public void FollowClocks(ClockReading? right, bool mayRewind = false)
+    public void SteerClock(ClockReading? agreed, bool mayRewind = false)
     {
         if (!IsLeading)
         {
             return;
         }
 
-        _clock.Note(_options.AgreedTime()?.OffsetTicks);
-        _clock.Follow(right);
-        _timeAdvancer.LookAgain();
-        var isBehind = _clock.Error > ClusterTime.SlightError;
+        _clock.RecordAgreedTime(_options.AgreedTime()?.OffsetTicks);
+        _clock.Steer(agreed);
+        _timeAdvancer.Recheck();
+        var isBehind = _clock.Error > ClusterTime.SkewTolerance;
         if ((isBehind || (mayRewind && IsFarAhead)) && !_isStepping)
         {
-            _own.Watch(StepAsync());
+            _tasks.Watch(StepAsync());
         }
     }
 
@@ -63,22 +64,22 @@ public sealed partial class LeaderRuntime
     public async Task<AppliedCommand> AcceptTimeAsync(string caller, ClockReading agreed)
     {
         await WhenServingAsync();
-        _clock.Note(agreed.OffsetTicks);
-        _clock.Follow(agreed);
+        _clock.RecordAgreedTime(agreed.OffsetTicks);
+        _clock.Steer(agreed);
         return await CorrectAsync(caller);
     }
 
     /// <summary>Resumes a paused cluster at the time the members' clocks agree on.</summary>
-    public async Task<AppliedCommand> ReleaseAsync(string caller, ClockReading agreed)
+    public async Task<AppliedCommand> ResumeClusterAsync(string caller, ClockReading agreed)
     {
         await WhenServingAsync();
-        _clock.Note(agreed.OffsetTicks);
-        _clock.Follow(agreed);
-        var toMs = Math.Max(_clock.RightMs(), _clock.RequestMs());
+        _clock.RecordAgreedTime(agreed.OffsetTicks);
+        _clock.Steer(agreed);
+        var toMs = Math.Max(_clock.AgreedMs(), _clock.RequestMs());
         var resumed = await _lanes.ProposeAsync(caller, new ResumeCluster(toMs));
 
         // The timer for the next due job was set while the clock stood still.
-        _timeAdvancer.LookAgain();
+        _timeAdvancer.Recheck();
         return resumed;
     }
 
@@ -103,10 +104,10 @@ public sealed partial class LeaderRuntime
             await Task.Delay(_options.RetryDelay, _time);
         }
 
-        var stepped = await _lanes.ProposeAsync(caller, new StepTime(_clock.RightMs()));
+        var stepped = await _lanes.ProposeAsync(caller, new StepTime(_clock.AgreedMs()));
 
         // The timer for the next due job was set before the jump.
-        _timeAdvancer.LookAgain();
+        _timeAdvancer.Recheck();
         return stepped;
     }
 
@@ -149,15 +150,17 @@ public sealed partial class LeaderRuntime
         {
             // Use the time last received from a leader only if it is recent, because the cluster may have corrected its
             // time while this node was partitioned.
-            if (_receivedTime is { } heard && _time.BootTicks() - _receivedTimeAt < ReceivedTimeAgeMax.Ticks)
+            if (_receivedTime is { } lastReceived && _time.BootTicks() - _receivedTimeAt < ReceivedTimeAgeMax.Ticks)
             {
-                return heard;
+                return lastReceived;
             }
 
-            var found = _options.FindTime is { } find ? await find() : new ClusterTime(0, _time.WallOffsetTicks(), 0);
-            if (Term == term && found is not null)
+            var clusterTime = _options.FindTime is { } find
+                ? await find()
+                : new ClusterTime(0, _time.WallOffsetTicks(), 0);
+            if (Term == term && clusterTime is not null)
             {
-                return found;
+                return clusterTime;
             }
 
             // Wait before asking the other members for the time again. They may reject the request immediately, which

@@ -10,7 +10,7 @@ namespace Sched.Leader;
 /// </summary>
 public sealed partial class LeaderRuntime : IAsyncDisposable
 {
-    private const int CapacityToRewindDays = 366;
+    private const int RewindHeadroomDays = 366;
 
     // A follower needs at least this many new entries to take a checkpoint.
     private const int EntriesPerCheckpoint = 8;
@@ -28,13 +28,13 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     private readonly Func<ulong> _random;
     private readonly LeaderOptions _options;
     private readonly ILogger _logger;
-    private readonly BackgroundTasks _own;
+    private readonly BackgroundTasks _tasks;
     private readonly LeaderClock _clock;
     private readonly ProposalLanes _lanes;
     private readonly TimeAdvancer _timeAdvancer;
     private readonly Dispatcher _dispatcher;
     private readonly SessionTracker _sessions;
-    private readonly PayloadPrefetcher _warmer;
+    private readonly PayloadPrefetcher _prefetcher;
     private readonly ScheduleDriver _schedules;
 
     // The leader's components. Each may depend on those before it, so they start in this order and stop in reverse.
@@ -46,7 +46,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     private long _receivedTimeAt;
     private bool _isStepping;
     private long _endedTerm = -1;
-    private long _servedFrom;
+    private long _startIndex;
 
     public LeaderRuntime(
         IReplicatedLog log,
@@ -60,26 +60,26 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     {
         (_log, _host, _scheduler, _time) = (log, host, scheduler, time);
         (_random, _options, _logger) = (random, options, logger);
-        _own = new BackgroundTasks(scheduler, time, Restart);
+        _tasks = new BackgroundTasks(scheduler, time, Restart);
         _clock = new LeaderClock(time, options.OtherClocks);
-        _lanes = new ProposalLanes(log, _own, _clock, options, logger);
-        _timeAdvancer = new TimeAdvancer(_clock, _lanes, _own, options.IsStepWanted);
+        _lanes = new ProposalLanes(log, _tasks, _clock, options, logger);
+        _timeAdvancer = new TimeAdvancer(_clock, _lanes, _tasks, options.IsStepWanted);
         _dispatcher = new Dispatcher(host, _lanes, options);
-        _warmer = new PayloadPrefetcher(host, _dispatcher, payloads, _clock, _own, logger);
+        _prefetcher = new PayloadPrefetcher(host, _dispatcher, payloads, _clock, _tasks, logger);
         _sessions = new SessionTracker(
-            host, _lanes, _dispatcher, new PayloadSource(host, payloads, _clock, time, options, logger), _clock, _own,
+            host, _lanes, _dispatcher, new PayloadSource(host, payloads, _clock, time, options, logger), _clock, _tasks,
             options, logger);
         var planner = new BlockPlanner(payloads, _clock, options.Planning ?? scheduler, logger);
-        _schedules = new ScheduleDriver(host, _lanes, _dispatcher, planner, _own, time, options, logger);
+        _schedules = new ScheduleDriver(host, _lanes, _dispatcher, planner, _tasks, time, options, logger);
         _parts =
         [
             _dispatcher,
             _sessions,
             _timeAdvancer,
-            _warmer,
+            _prefetcher,
             new FollowUps(host, _lanes, payloads, time, options, logger),
             _schedules,
-            new BulkOperationRunner(host, _lanes, () => FailedRequests(), _own, time, options, logger),
+            new BulkOperationRunner(host, _lanes, () => FailedRequests(), _tasks, time, options, logger),
         ];
         _barrier = new SharedBarrier(log);
         _applied = new Mailbox<AppliedEntry>(scheduler, OnApplied);
@@ -104,7 +104,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// True if the whole cluster has halted at an entry it cannot apply. Reads still work and return the state before
     /// that entry.
     /// </summary>
-    public bool IsStandingStill { get; set; }
+    public bool IsHalted { get; set; }
 
     /// <summary>
     /// Raised on an unexpected failure. The boolean argument is true if the node can no longer lead and must stop, and
@@ -159,7 +159,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// <exception cref="NotLeaderException">This node is no longer the leader.</exception>
     public async Task<long> BarrierAsync(CancellationToken token)
     {
-        if (IsStandingStill || StaleRead.IsEnough)
+        if (IsHalted || StaleRead.IsAllowed)
         {
             return _host.AppliedIndex;
         }
@@ -172,7 +172,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     /// Appends enough log entries to let another node take a checkpoint, then performs a read barrier and returns its
     /// index. See <see cref="BarrierAsync"/>.
     /// </summary>
-    public async Task<long> StepForCheckpointAsync(CancellationToken token)
+    public async Task<long> AdvanceForCheckpointAsync(CancellationToken token)
     {
         await WhenServingAsync();
         for (var i = 0; i < EntriesPerCheckpoint; i++)
@@ -260,14 +260,14 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         _host.Applied -= _applied.Post;
         await _scheduler.Factory.StartNew(() => End(Term));
         _sessions.Dispose();
-        _warmer.Dispose();
+        _prefetcher.Dispose();
         _timeAdvancer.Dispose();
         _lanes.Dispose();
     }
 
-    private void OnLeading(long term) => _own.Post(() => Begin(term));
+    private void OnLeading(long term) => _tasks.Post(() => Begin(term));
 
-    private void OnStopped(long term) => _own.Post(() =>
+    private void OnStopped(long term) => _tasks.Post(() =>
     {
         _endedTerm = Math.Max(_endedTerm, term);
         End(term);
@@ -286,14 +286,14 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         Open(term, TimeSpan.Zero);
     }
 
-    private void Open(long term, TimeSpan pause)
+    private void Open(long term, TimeSpan delay)
     {
         Invariant.Holds(Term < 0);
         Term = term;
         _serving = new TaskCompletionSource();
         _lanes.Open(term);
         Log.Elected(_logger, term);
-        _own.Watch(FoundAsync(term, pause));
+        _tasks.Watch(InitializeTermAsync(term, delay));
     }
 
     // Rebuilds the leader's in-memory state from the engine after an unexpected error, as a new leader would. Exiting
@@ -346,15 +346,15 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         TermEnded?.Invoke();
     }
 
-    private async Task FoundAsync(long term, TimeSpan pause)
+    private async Task InitializeTermAsync(long term, TimeSpan delay)
     {
-        await Task.Delay(pause, _time);
-        if (await FindTimeAsync(term) is not { } found)
+        await Task.Delay(delay, _time);
+        if (await FindTimeAsync(term) is not { } clusterTime)
         {
             return;
         }
 
-        _clock.Begin(found, _options.AgreedTime());
+        _clock.Begin(clusterTime, _options.AgreedTime());
         while (Term == term && !IsLeading)
         {
             var (isBootstrapped, epochUnixMs, level, clockMs, rewinds) = _host.Read(static engine =>
@@ -366,7 +366,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
                 !isBootstrapped && _options.FirstToken is { } token ? [first, token()] : [first]);
             if (outcome == ProposalOutcome.Applied && isBootstrapped)
             {
-                // Startup continues in TakeIn, which starts serving when the applied NewTerm entry arrives.
+                // Startup continues in ProcessApplied, which starts serving when the applied NewTerm entry arrives.
                 return;
             }
 
@@ -388,7 +388,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
 
         // Set the epoch a year in the past. The nodes' clocks may be wrongly ahead right now, and cluster time can
         // never be rewound to before its epoch.
-        var midnight = new DateTimeOffset(now.UtcDateTime.Date, TimeSpan.Zero).AddDays(-CapacityToRewindDays);
+        var midnight = new DateTimeOffset(now.UtcDateTime.Date, TimeSpan.Zero).AddDays(-RewindHeadroomDays);
         Span<byte> id = stackalloc byte[16];
         BitConverter.TryWriteBytes(id, _random());
         BitConverter.TryWriteBytes(id[8..], _random());
@@ -404,7 +404,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
     {
         try
         {
-            TakeIn(applied);
+            ProcessApplied(applied);
         }
         catch (Exception error)
         {
@@ -413,7 +413,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         }
     }
 
-    private void TakeIn(AppliedEntry applied)
+    private void ProcessApplied(AppliedEntry applied)
     {
         if (applied.Context is PendingEntry entry)
         {
@@ -439,14 +439,14 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         {
             // The cluster was just resumed after a restore. All worker sessions predate the restore, so they expire
             // now. It is unknown which of their leased runs had started, so all are treated as started.
-            _clock.Release();
+            _clock.Resume();
             _sessions.Begin();
         }
 
-        _clock.Take(applied.ClockMs, applied.Rewinds);
+        _clock.SyncToLog(applied.ClockMs, applied.Rewinds);
 
         // Skip entries that were already applied when Serve read the engine's state.
-        if (applied.Index > _servedFrom)
+        if (applied.Index > _startIndex)
         {
             foreach (var part in _parts)
             {
@@ -464,12 +464,12 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         var start = _host.Read(engine => new TermStart(
             _host.AppliedIndex, engine.Level, engine.EpochUnixMs, engine.Clock.NowMs, engine.Clock.Rewinds,
             engine.Due.NextMs, engine.IsPaused));
-        _servedFrom = start.Index;
+        _startIndex = start.Index;
         IsLeading = true;
         _clock.Bind(start.EpochUnixMs, start.ClockMs, start.Rewinds);
         if (start.IsPaused)
         {
-            _clock.Hold(start.ClockMs);
+            _clock.Pause(start.ClockMs);
         }
 
         _host.Jobs.Start();

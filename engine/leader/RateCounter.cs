@@ -7,27 +7,27 @@ namespace Sched.Leader;
 internal sealed class RateCounter
 {
     private long _second;
-    private int _now;
-    private int _before;
+    private int _current;
+    private int _previous;
 
     public void Add(int count, long nowMs)
     {
         MoveTo(nowMs / 1_000);
-        _now += count;
+        _current += count;
     }
 
     public int Of(long nowMs)
     {
         MoveTo(nowMs / 1_000);
-        return Math.Max(_now, _before);
+        return Math.Max(_current, _previous);
     }
 
     private void MoveTo(long second)
     {
         if (second != _second)
         {
-            _before = second == _second + 1 ? _now : 0;
-            _now = 0;
+            _previous = second == _second + 1 ? _current : 0;
+            _current = 0;
             _second = second;
         }
     }

@@ -30,13 +30,13 @@ internal sealed class BlockReader(RecordBlock block)
     /// Whether to store the jobs as a block. Jobs with large payloads are stored individually, so that each payload can
     /// be dropped separately.
     /// </summary>
-    public static bool AreTogether(JobBlock jobs)
+    public static bool ShouldStoreAsBlock(JobBlock jobs)
     {
         var (lengthMax, laterMax) = (0, 0u);
         for (var i = 0; i < jobs.Count; i++)
         {
             lengthMax = Math.Max(lengthMax, jobs.BodyBytesAt(i));
-            laterMax = Math.Max(laterMax, jobs.LaterAt(i));
+            laterMax = Math.Max(laterMax, jobs.DueOffsetAt(i));
         }
 
         return jobs.Count >= GroupJobs && lengthMax <= JobBody.KeptPayloadMax && laterMax <= DueWithinMs;
@@ -45,7 +45,7 @@ internal sealed class BlockReader(RecordBlock block)
     /// <summary>
     /// Returns the record key for a block starting at this job, and how many jobs fit before the next 64-job boundary.
     /// </summary>
-    public static (RecordKey Key, int JobsMax) PlaceOf(long firstSeq)
+    public static (RecordKey Key, int JobsMax) LocationOf(long firstSeq)
     {
         var (group, position) = (firstSeq / GroupJobs, (int)(firstSeq % GroupJobs));
         return (RecordKey.OfBlock(group, beginsInside: position > 0), GroupJobs - position);
@@ -112,7 +112,7 @@ internal sealed class BlockReader(RecordBlock block)
         var (last, positions, seqs) = (default(RecordKey), new List<int>(), new List<long>());
         for (var i = 0; i < keys.Length; i++)
         {
-            if (found[i].Seq != 0 || !keys[i].IsOfSeries)
+            if (found[i].Seq != 0 || !keys[i].IsInSeries)
             {
                 continue;
             }
@@ -203,8 +203,8 @@ internal sealed class BlockReader(RecordBlock block)
 
     private static bool TryTake(in BlockRecord part, long seq, out JobRecord job)
     {
-        var isThere = Has(in part, seq);
-        job = isThere ? part.JobAt((int)(seq - part.FirstSeq)) : default;
-        return isThere;
+        var isFound = Has(in part, seq);
+        job = isFound ? part.JobAt((int)(seq - part.FirstSeq)) : default;
+        return isFound;
     }
 }

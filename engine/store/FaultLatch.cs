@@ -13,7 +13,7 @@ internal sealed class FaultLatch
     public bool IsTripped => _trip.Task.IsCompleted;
 
     /// <summary>Completes with the reason when a fault occurs.</summary>
-    public Task<string> WhenBlown => _trip.Task;
+    public Task<string> WhenTripped => _trip.Task;
 
     /// <summary>
     /// Registers the fault callback, which is invoked at most once. Before this call a fault is only recorded, because
@@ -33,7 +33,7 @@ internal sealed class FaultLatch
     }
 
     /// <summary>Call this after an operation and before using its result. Throws if there was a fault.</summary>
-    public void MustHold()
+    public void ThrowIfTripped()
     {
         if (IsTripped)
         {

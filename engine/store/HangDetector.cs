@@ -7,10 +7,10 @@ namespace Sched.Store;
 /// </summary>
 internal sealed class HangDetector : IDisposable
 {
-    private const int LooksMax = 10;
+    private const int PollsMax = 10;
 
     private readonly FaultLatch _faultLatch;
-    private readonly TimeSpan _lookEvery;
+    private readonly TimeSpan _pollInterval;
     private readonly ManualResetEventSlim _stopped = new();
     private readonly Thread _thread;
 
@@ -20,7 +20,7 @@ internal sealed class HangDetector : IDisposable
     public HangDetector(FaultLatch faultLatch, TimeSpan callMax)
     {
         _faultLatch = faultLatch;
-        _lookEvery = callMax / LooksMax;
+        _pollInterval = callMax / PollsMax;
         _thread = new Thread(Watch) { IsBackground = true, Name = "store watch" };
         _thread.Start();
     }
@@ -44,16 +44,16 @@ internal sealed class HangDetector : IDisposable
     private void Watch()
     {
         var last = 0L;
-        var looks = 0;
-        while (!_stopped.Wait(_lookEvery))
+        var polls = 0;
+        while (!_stopped.Wait(_pollInterval))
         {
             var calls = Volatile.Read(ref _calls);
             var isSameCall = calls == last && (calls & 1) == 1;
-            looks = isSameCall ? looks + 1 : 0;
+            polls = isSameCall ? polls + 1 : 0;
             last = calls;
-            if (looks == LooksMax)
+            if (polls == PollsMax)
             {
-                _faultLatch.Trip($"a store operation has been blocked for {_lookEvery * LooksMax}");
+                _faultLatch.Trip($"a store operation has been blocked for {_pollInterval * PollsMax}");
             }
         }
     }

@@ -4,7 +4,7 @@ using Sched.Wire.Format;
 
 namespace Sched.Store;
 
-using Library = FasterKV<RecordKey, SpanByte>;
+using Faster = FasterKV<RecordKey, SpanByte>;
 using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunctions>;
 
 /// <summary>
@@ -18,10 +18,10 @@ public sealed class JobReader : IDisposable
     private readonly SuccessReader _successes;
     private readonly BlockReader _blocks;
 
-    internal JobReader(Session session, Library library, FaultLatch faultLatch)
+    internal JobReader(Session session, Faster faster, FaultLatch faultLatch)
     {
         _session = session;
-        _block = new RecordBlock(session, library, faultLatch);
+        _block = new RecordBlock(session, faster, faultLatch);
         _successes = new SuccessReader(_block);
         _blocks = new BlockReader(_block);
     }

@@ -4,7 +4,7 @@ using Sched.Wire.Format;
 
 namespace Sched.Store;
 
-using Library = FasterKV<RecordKey, SpanByte>;
+using Faster = FasterKV<RecordKey, SpanByte>;
 
 /// <summary>Opens a store: empty, or from a checkpoint.</summary>
 public sealed partial class JobStore
@@ -34,15 +34,15 @@ public sealed partial class JobStore
             new MonitoredFactory(latch, options.OpenFile),
             new DefaultCheckpointNamingScheme(StoreDirectory.Checkpoints(directory)),
             removeOutdated: false);
-        from = from is not null && IsOfWrongSize(options, from) ? WithNewIndex(options, from) : from;
-        var library = NewLibrary(options, from?.IndexBuckets ?? options.IndexBucketsMin, log, tokens);
+        from = from is not null && NeedsIndexResize(options, from) ? WithNewIndex(options, from) : from;
+        var faster = NewFaster(options, from?.IndexBuckets ?? options.IndexBucketsMin, log, tokens);
         if (from is not null)
         {
-            Recover(library, log, latch, from);
+            Recover(faster, log, latch, from);
         }
 
-        var checkpoints = new StoreCheckpointer(library, tokens, latch, directory, options.CheckpointMax, from);
-        var store = new JobStore(latch, new HangDetector(latch, options.CallMax), log, library, checkpoints);
+        var checkpoints = new StoreCheckpointer(faster, tokens, latch, directory, options.CheckpointMax, from);
+        var store = new JobStore(latch, new HangDetector(latch, options.CallMax), log, faster, checkpoints);
         latch.Arm(failed);
         return store;
     }
@@ -71,11 +71,11 @@ public sealed partial class JobStore
     /// same directory. Opening rewrites the last sector of their shared log.
     /// </summary>
     public static StoreCheckpoint AfterOpening(string directory, StoreCheckpoint checkpoint, StoreCheckpoint opened) =>
-        checkpoint with { Files = CheckpointFiles.DescribeAgain(directory, checkpoint, opened.LastPage) };
+        checkpoint with { Files = CheckpointFiles.Rehash(directory, checkpoint, opened.LastPage) };
 
     // Whether the hash index must be rebuilt at a different size. FASTER cannot shrink an index in place, and growing
     // it duplicates the index entry of every on-disk record.
-    private static bool IsOfWrongSize(JobStoreOptions options, StoreCheckpoint checkpoint)
+    private static bool NeedsIndexResize(JobStoreOptions options, StoreCheckpoint checkpoint)
     {
         var buckets = BucketsFor(options, checkpoint);
         return buckets > checkpoint.IndexBuckets * 2 || buckets < checkpoint.IndexBuckets / 4;
@@ -113,7 +113,7 @@ public sealed partial class JobStore
     }
 
     // FASTER's record locking is disabled, because the store has a single writer and never updates values in place.
-    private static Library NewLibrary(
+    private static Faster NewFaster(
         JobStoreOptions options, long indexBuckets, MonitoredDevice log, ICheckpointManager tokens) =>
         new(
             indexBuckets,
@@ -131,25 +131,25 @@ public sealed partial class JobStore
             logger: options.Logger);
 
     // Recovers on another thread, because FASTER may hang after a failed read.
-    private static void Recover(Library library, MonitoredDevice log, FaultLatch faultLatch, StoreCheckpoint from)
+    private static void Recover(Faster faster, MonitoredDevice log, FaultLatch faultLatch, StoreCheckpoint from)
     {
         var recovery = Task.Run(() =>
         {
-            library.Recover(from.IndexToken, from.LogToken, PagesToPreload);
-            RewriteLastSector(library);
+            faster.Recover(from.IndexToken, from.LogToken, PagesToPreload);
+            RewriteLastSector(faster);
         });
         try
         {
-            Task.WaitAny(recovery, faultLatch.WhenBlown);
-            faultLatch.MustHold();
+            Task.WaitAny(recovery, faultLatch.WhenTripped);
+            faultLatch.ThrowIfTripped();
             recovery.GetAwaiter().GetResult();
-            CheckIndex(library, from);
+            CheckIndex(faster, from);
         }
         catch (Exception fault) when (fault is FasterException or StoreFailedException)
         {
             if (recovery.IsCompleted)
             {
-                library.Dispose();
+                faster.Dispose();
                 log.Dispose();
             }
 
@@ -159,19 +159,19 @@ public sealed partial class JobStore
 
     // Forces a flush of the log's last sector by appending a dummy record. Recovery changes record flags in memory, and
     // FASTER would otherwise flush them at some later time, altering a sector that a checkpoint has already hashed.
-    private static unsafe void RewriteLastSector(Library library)
+    private static unsafe void RewriteLastSector(Faster faster)
     {
-        using var session = NewSession(library);
+        using var session = NewSession(faster);
         var key = RecordKey.OfOpening;
         var nothing = 0L;
         var value = SpanByte.FromPointer((byte*)&nothing, sizeof(long));
         session.Upsert(ref key, ref value);
-        library.Log.ShiftReadOnlyAddress(library.Log.TailAddress, wait: true);
+        faster.Log.ShiftReadOnlyAddress(faster.Log.TailAddress, wait: true);
     }
 
-    private static void CheckIndex(Library library, StoreCheckpoint from)
+    private static void CheckIndex(Faster faster, StoreCheckpoint from)
     {
-        if (!StoreCheckpointer.CookieOf(from.Index).AsSpan().SequenceEqual(library.RecoveredCommitCookie))
+        if (!StoreCheckpointer.CookieOf(from.Index).AsSpan().SequenceEqual(faster.RecoveredCommitCookie))
         {
             throw new StoreFailedException("Its files belong to a different log index.");
         }

@@ -4,7 +4,7 @@ using Sched.Wire.Format;
 
 namespace Sched.Store;
 
-using Library = FasterKV<RecordKey, SpanByte>;
+using Faster = FasterKV<RecordKey, SpanByte>;
 using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunctions>;
 
 /// <summary>
@@ -16,7 +16,7 @@ public sealed partial class JobStore : IJobStore, IDisposable
     private readonly FaultLatch _faultLatch;
     private readonly HangDetector _detector;
     private readonly MonitoredDevice _log;
-    private readonly Library _library;
+    private readonly Faster _faster;
     private readonly Session _session;
     private readonly RecordBlock _block;
     private readonly SuccessReader _successes;
@@ -30,38 +30,38 @@ public sealed partial class JobStore : IJobStore, IDisposable
     // Encoding buffer. Grows to fit the largest value.
     private byte[] _value = new byte[1024];
 
-    private JobStore(FaultLatch faultLatch, HangDetector detector, MonitoredDevice log, Library library,
+    private JobStore(FaultLatch faultLatch, HangDetector detector, MonitoredDevice log, Faster faster,
         StoreCheckpointer checkpoints)
     {
         _faultLatch = faultLatch;
         _detector = detector;
         _log = log;
-        _library = library;
+        _faster = faster;
         _checkpoints = checkpoints;
         _session = NewSession();
-        _block = new RecordBlock(_session, library, faultLatch);
+        _block = new RecordBlock(_session, faster, faultLatch);
         _successes = new SuccessReader(_block);
         _blocks = new BlockReader(_block);
     }
 
     /// <summary>The total number of bytes ever written.</summary>
-    public long BytesPut => _library.Log.TailAddress;
+    public long BytesWritten => _faster.Log.TailAddress;
 
     public void Put(in JobRecord record)
     {
-        var value = Space(JobRecordLayout.LengthMax(record));
+        var value = GetBuffer(JobRecordLayout.LengthMax(record));
         Put(RecordKey.OfJob(record.Seq), JobRecordLayout.Write(record, value));
     }
 
     public void Put(in NameRecord record)
     {
-        var value = Space(NameRecordLayout.LengthMax(record));
+        var value = GetBuffer(NameRecordLayout.LengthMax(record));
         Put(RecordKey.OfName(record.Key), NameRecordLayout.Write(record, value));
     }
 
     public void Put(in BlockRecord record)
     {
-        if (!BlockReader.AreTogether(record.Jobs))
+        if (!BlockReader.ShouldStoreAsBlock(record.Jobs))
         {
             record.PutEach(this);
             return;
@@ -69,9 +69,9 @@ public sealed partial class JobStore : IJobStore, IDisposable
 
         for (var start = 0; start < record.Count;)
         {
-            var (place, jobsMax) = BlockReader.PlaceOf(record.FirstSeq + start);
+            var (blockKey, jobsMax) = BlockReader.LocationOf(record.FirstSeq + start);
             var part = record.Slice(start, Math.Min(jobsMax, record.Count - start));
-            Put(place, BlockRecordLayout.Write(place, in part, Space(BlockRecordLayout.LengthMax(in part))));
+            Put(blockKey, BlockRecordLayout.Write(blockKey, in part, GetBuffer(BlockRecordLayout.LengthMax(in part))));
             start += part.Count;
         }
 
@@ -81,56 +81,56 @@ public sealed partial class JobStore : IJobStore, IDisposable
             var series = new SeriesRecord(
                 record.FirstSeq + start, name.Position, Math.Min(JobBlock.PartJobs, record.Count - start));
             var key = RecordKey.OfSeries(name);
-            Put(key, SeriesRecordLayout.Write(key, in series, Space(SeriesRecordLayout.Length)));
+            Put(key, SeriesRecordLayout.Write(key, in series, GetBuffer(SeriesRecordLayout.Length)));
         }
     }
 
     public void Put(in OutcomeRecord record)
     {
-        var value = Space(OutcomeRecordLayout.LengthMax(record));
+        var value = GetBuffer(OutcomeRecordLayout.LengthMax(record));
         Put(RecordKey.OfOutcome(record.Seq), OutcomeRecordLayout.Write(record, value));
     }
 
     public void Put(in SuccessRecord record)
     {
-        var places = _successes.PlacesFor(record.Runs.Span);
-        if (places is null)
+        var groups = _successes.GroupsFor(record.Runs.Span);
+        if (groups is null)
         {
             record.PutEach(this);
             return;
         }
 
-        var value = Space(SuccessRecordLayout.LengthMax(in record));
+        var value = GetBuffer(SuccessRecordLayout.LengthMax(in record));
         Put(RecordKey.OfSuccesses(record.Id), SuccessRecordLayout.Write(in record, value));
-        foreach (var group in places)
+        foreach (var group in groups)
         {
-            var place = _successes.Add(group, record.Id);
+            var index = _successes.Add(group, record.Id);
             var key = RecordKey.OfSuccessPlace(group);
-            Put(key, SuccessIndexLayout.Write(key, in place, _value));
+            Put(key, SuccessIndexLayout.Write(key, in index, _value));
         }
     }
 
     public void Put(in AttemptRecord record)
     {
-        var value = Space(AttemptRecordLayout.LengthMax(record));
+        var value = GetBuffer(AttemptRecordLayout.LengthMax(record));
         Put(RecordKey.OfAttempt(record.Token), AttemptRecordLayout.Write(record, value));
     }
 
     public void Put(in SessionRecord record)
     {
-        var value = Space(SessionRecordLayout.LengthMax(record));
+        var value = GetBuffer(SessionRecordLayout.LengthMax(record));
         Put(RecordKey.OfSession(record.Number), SessionRecordLayout.Write(record, value));
     }
 
     public void Put(in OutcomePage record)
     {
-        var value = Space(OutcomePageLayout.LengthMax(record));
+        var value = GetBuffer(OutcomePageLayout.LengthMax(record));
         Put(RecordKey.OfEnds(record.Number), OutcomePageLayout.Write(record, value));
     }
 
     public void Put(in PeriodRecord record)
     {
-        var value = Space(PeriodRecordLayout.LengthMax(record));
+        var value = GetBuffer(PeriodRecordLayout.LengthMax(record));
         Put(RecordKey.OfPeriod(record.Key), PeriodRecordLayout.Write(record, value));
     }
 
@@ -161,13 +161,13 @@ public sealed partial class JobStore : IJobStore, IDisposable
     }
 
     /// <summary>Opens a reader for another thread. Dispose it before the store.</summary>
-    public JobReader OpenReader() => new(NewSession(), _library, _faultLatch);
+    public JobReader OpenReader() => new(NewSession(), _faster, _faultLatch);
 
     /// <summary>Opens a log compactor. Dispose it before the store.</summary>
-    /// <param name="needs">Determines which records are still live.</param>
+    /// <param name="liveness">Determines which records are still live.</param>
     /// <param name="partBytes">How many bytes of the log to remove at a time; a multiple of the page size.</param>
-    public LogCompactor OpenCompactor(IRecordLiveness needs, long partBytes = LogCompactor.PartBytesDefault) =>
-        new(_library, NewSession(), NewSession(), needs, _boundaryLock, _faultLatch, partBytes);
+    public LogCompactor OpenCompactor(IRecordLiveness liveness, long partBytes = LogCompactor.PartBytesDefault) =>
+        new(_faster, NewSession(), NewSession(), liveness, _boundaryLock, _faultLatch, partBytes);
 
     /// <summary>
     /// Begins a checkpoint that contains everything stored so far. Call this on the apply thread, between two entries.
@@ -200,16 +200,16 @@ public sealed partial class JobStore : IJobStore, IDisposable
     {
         _detector.Dispose();
         _session.Dispose();
-        _library.Dispose();
+        _faster.Dispose();
         _log.Dispose();
     }
 
-    private Session NewSession() => NewSession(_library);
+    private Session NewSession() => NewSession(_faster);
 
-    private static Session NewSession(Library library) =>
-        library.For(new RecordFunctions()).NewSession<RecordFunctions>();
+    private static Session NewSession(Faster faster) =>
+        faster.For(new RecordFunctions()).NewSession<RecordFunctions>();
 
-    private Span<byte> Space(int lengthMax)
+    private Span<byte> GetBuffer(int lengthMax)
     {
         if (_value.Length < lengthMax)
         {
@@ -232,6 +232,6 @@ public sealed partial class JobStore : IJobStore, IDisposable
             _session.Upsert(ref key, ref value);
         }
 
-        _faultLatch.MustHold();
+        _faultLatch.ThrowIfTripped();
     }
 }

@@ -22,13 +22,13 @@ public sealed record JobStoreOptions
     private const int EntriesPerJob = 2;
 
     private const long IndexBytesMin = 4 << 20;
-    private const long JobsOfSmallNode = 1_000_000;
+    private const long SmallNodeJobs = 1_000_000;
 
     /// <summary>
     /// The number of jobs the index is initially sized for. A store that holds many more gets a larger index when it is
     /// opened. Default: 1,000,000.
     /// </summary>
-    public long ExpectedJobs { get; init; } = JobsOfSmallNode;
+    public long ExpectedJobs { get; init; } = SmallNodeJobs;
 
     /// <summary>
     /// The size of the in-memory part of the log, as a power of two in bytes. The minimum is 26 (64 MB, or sixteen
@@ -36,7 +36,7 @@ public sealed record JobStoreOptions
     /// </summary>
     public int MemoryBits
     {
-        get => field == 0 ? (ExpectedJobs <= JobsOfSmallNode ? StoreFormat.MemoryBitsMin : 28) : field;
+        get => field == 0 ? (ExpectedJobs <= SmallNodeJobs ? StoreFormat.MemoryBitsMin : 28) : field;
         init => field = Math.Max(value, StoreFormat.MemoryBitsMin);
     }
 

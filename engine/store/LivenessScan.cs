@@ -5,29 +5,29 @@ using Sched.Wire.Format;
 
 namespace Sched.Store;
 
-using Library = FasterKV<RecordKey, SpanByte>;
+using Faster = FasterKV<RecordKey, SpanByte>;
 
 /// <summary>
 /// Determines which records in a range of the log are live. A run's records are all kept while the engine needs the run
 /// or its result is retained.
 /// </summary>
-internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiveness needs, FaultLatch faultLatch)
+internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiveness liveness, FaultLatch faultLatch)
 {
     // The number of runs checked per acquisition of the engine lock.
-    private const int RunsTogether = 1024;
+    private const int RunsPerBatch = 1024;
 
     // Maps each run in the scanned range to the total size of its records. Entries are in log order, so that runs
     // stored next to each other are later read together.
     private readonly Dictionary<long, int> _runs = [];
 
     // The payload size of each run whose payload is large enough to be worth dropping.
-    private readonly Dictionary<long, int> _large = [];
+    private readonly Dictionary<long, int> _largePayloads = [];
 
     // Batched success records and their sizes.
-    private readonly List<(SuccessRecord Successes, int Bytes)> _together = [];
+    private readonly List<(SuccessRecord Successes, int Bytes)> _successRecords = [];
 
     // The success index of each group of runs, and its record size.
-    private readonly Dictionary<RecordKey, (SuccessIndex Place, int Bytes)> _places = [];
+    private readonly Dictionary<RecordKey, (SuccessIndex Index, int Bytes)> _successIndexes = [];
 
     // The block and series records in the scanned range, with their first job, job count and size. For duplicate keys,
     // the newer record wins.
@@ -35,9 +35,9 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
 
     // Final outcomes found by the scan, keyed by run. They can never be superseded, so they need not be reread from the
     // store.
-    private readonly Dictionary<long, OutcomeRecord> _finalEnds = [];
+    private readonly Dictionary<long, OutcomeRecord> _finalOutcomes = [];
 
-    public ObsoleteRecords Gone { get; } = new([], []);
+    public ObsoleteRecords Obsolete { get; } = new([], []);
 
     /// <summary>Finished runs that are retained only as history, so their large payloads can be dropped.</summary>
     public List<long> WithoutPayload { get; } = [];
@@ -56,7 +56,7 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
     public void Add(long begin, long end, int runsMax = int.MaxValue)
     {
         var before = _runs.Count;
-        using var records = library.Log.Scan(begin, end, ScanBufferingMode.SinglePageBuffering);
+        using var records = faster.Log.Scan(begin, end, ScanBufferingMode.SinglePageBuffering);
         while (_runs.Count - before < runsMax && records.GetNext(out _))
         {
             var bytes = (int)(records.NextAddress - records.CurrentAddress);
@@ -67,19 +67,19 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
     /// <summary>Checks with the engine which records are live.</summary>
     public void Check()
     {
-        foreach (var runs in _runs.Keys.Chunk(RunsTogether))
+        foreach (var runs in _runs.Keys.Chunk(RunsPerBatch))
         {
-            var areNeeded = needs.AreNeeded(runs);
+            var areNeeded = liveness.AreNeeded(runs);
             var ended = runs.Where((_, i) => !areNeeded[i]).ToArray();
-            var areSeen = AreSeen(ended);
+            var areSeen = AreRetained(ended);
             for (var i = 0; i < ended.Length; i++)
             {
                 if (!areSeen[i])
                 {
-                    Gone.Runs.Add(ended[i]);
+                    Obsolete.Runs.Add(ended[i]);
                     NeededBytes -= _runs[ended[i]];
                 }
-                else if (_large.TryGetValue(ended[i], out var bytes))
+                else if (_largePayloads.TryGetValue(ended[i], out var bytes))
                 {
                     WithoutPayload.Add(ended[i]);
                     NeededBytes -= bytes;
@@ -98,26 +98,27 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
     // live is also marked obsolete, and those jobs are rewritten as individual records.
     private void Check(RecordKey key, long firstSeq, int count, int bytes)
     {
-        long[] left = [.. Enumerable.Range(0, count).Select(i => firstSeq + i).Where(run => !Gone.Runs.Contains(run))];
+        long[] left =
+            [.. Enumerable.Range(0, count).Select(i => firstSeq + i).Where(run => !Obsolete.Runs.Contains(run))];
         if (left.Length == 0 || (key.IsBlock && left.Length * 2 < count))
         {
-            Gone.Others.Add(key);
+            Obsolete.Others.Add(key);
             Separated.AddRange(left);
             NeededBytes -= (long)bytes * (count - left.Length) / count;
         }
     }
 
-    private bool[] AreSeen(long[] runs)
+    private bool[] AreRetained(long[] runs)
     {
-        var ends = EndsOf(runs);
-        var (areSeen, areDeleted) = (needs.AreSeen(ends), needs.AreDeleted(ends));
+        var outcomes = OutcomesOf(runs);
+        var (areSeen, areDeleted) = (liveness.AreRetained(outcomes), liveness.AreDeleted(outcomes));
 
         // Deleting a job writes a newer outcome, which may lie outside the scanned range and be retained for longer.
         // Read that outcome and check it instead.
         int[] old = [.. Enumerable.Range(0, runs.Length).Where(i => !areSeen[i] && areDeleted[i])];
         var newest = new OutcomeRecord[old.Length];
         reader.ReadOutcomes(old.Select(i => runs[i]).ToArray(), newest);
-        foreach (var (i, isSeen) in old.Zip(needs.AreSeen(newest)))
+        foreach (var (i, isSeen) in old.Zip(liveness.AreRetained(newest)))
         {
             areSeen[i] = isSeen;
         }
@@ -129,21 +130,21 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
     // are.
     private void CheckSuccesses()
     {
-        foreach (var (successes, bytes) in _together)
+        foreach (var (successes, bytes) in _successRecords)
         {
-            if (successes.Runs.ToArray().All(Gone.Runs.Contains))
+            if (successes.Runs.ToArray().All(Obsolete.Runs.Contains))
             {
-                Gone.Others.Add(RecordKey.OfSuccesses(successes.Id));
+                Obsolete.Others.Add(RecordKey.OfSuccesses(successes.Id));
                 NeededBytes -= bytes;
             }
         }
 
-        foreach (var (key, (place, bytes)) in _places)
+        foreach (var (key, (index, bytes)) in _successIndexes)
         {
-            long[] left = [.. place.Ids.ToArray().Where(id => !Gone.Others.Contains(RecordKey.OfSuccesses(id)))];
+            long[] left = [.. index.Ids.ToArray().Where(id => !Obsolete.Others.Contains(RecordKey.OfSuccesses(id)))];
             if (!reader.HasSuccesses(left))
             {
-                Gone.Others.Add(key);
+                Obsolete.Others.Add(key);
                 NeededBytes -= bytes;
             }
         }
@@ -160,13 +161,13 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
         if (!RecordChecksum.Holds(key, value))
         {
             // Check for a disk fault first, because a failed read also causes a checksum mismatch.
-            faultLatch.MustHold();
+            faultLatch.ThrowIfTripped();
             throw RecordBlock.Corrupt(key);
         }
 
-        if (IsUnseen(key, value))
+        if (IsExpired(key, value))
         {
-            Gone.Others.Add(key);
+            Obsolete.Others.Add(key);
             return;
         }
 
@@ -174,7 +175,7 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
         {
             // This record is still retained, so keep its key even if an older, expired record with the same key was
             // marked obsolete.
-            Gone.Others.Remove(key);
+            Obsolete.Others.Remove(key);
         }
 
         if (key.IsSuccesses && SuccessRecordLayout.TryRead(key, value, out var successes))
@@ -182,9 +183,9 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
             Add(in successes, bytes);
         }
 
-        if (key.IsSuccessPlace && SuccessIndexLayout.TryRead(key, value, out var place))
+        if (key.IsSuccessPlace && SuccessIndexLayout.TryRead(key, value, out var index))
         {
-            _places[key] = (place, bytes);
+            _successIndexes[key] = (index, bytes);
         }
 
         if (key.IsBlock && BlockRecordLayout.TryRead(key, value, out var block))
@@ -202,13 +203,13 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
             CollectionsMarshal.GetValueRefOrAddDefault(_runs, run, out _) += bytes;
             if (key.IsJob && value.Length > JobBody.KeptPayloadMax && PayloadBytesOf(key, value) is > 0 and var payload)
             {
-                _large[run] = payload;
+                _largePayloads[run] = payload;
             }
 
             if (key.IsOutcome && OutcomeRecordLayout.TryRead(key, value, out var end)
                 && end.State is not (RunState.Dead or RunState.Unknown))
             {
-                _finalEnds[run] = end;
+                _finalOutcomes[run] = end;
             }
         }
 
@@ -227,31 +228,31 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
 
     private void Add(in SuccessRecord successes, int bytes)
     {
-        _together.Add((successes, bytes));
+        _successRecords.Add((successes, bytes));
         for (var i = 0; i < successes.Runs.Length; i++)
         {
             var end = successes.OutcomeAt(i);
             _runs.TryAdd(end.Seq, 0);
-            _finalEnds.TryAdd(end.Seq, end);
+            _finalOutcomes.TryAdd(end.Seq, end);
         }
     }
 
-    private bool IsUnseen(RecordKey key, ReadOnlySpan<byte> value) =>
-        (key.IsSession && SessionRecordLayout.TryRead(key, value, out var session) && !needs.IsSeen(in session))
-        || (key.IsEnds && OutcomePageLayout.TryRead(key, value, out var page) && !needs.IsSeen(in page))
-        || (key.IsPeriod && PeriodRecordLayout.TryRead(key, value, out var period) && !needs.IsSeen(in period));
+    private bool IsExpired(RecordKey key, ReadOnlySpan<byte> value) =>
+        (key.IsSession && SessionRecordLayout.TryRead(key, value, out var session) && !liveness.IsRetained(in session))
+        || (key.IsEnds && OutcomePageLayout.TryRead(key, value, out var page) && !liveness.IsRetained(in page))
+        || (key.IsPeriod && PeriodRecordLayout.TryRead(key, value, out var period) && !liveness.IsRetained(in period));
 
     private static int PayloadBytesOf(RecordKey key, ReadOnlySpan<byte> value) =>
         JobRecordLayout.TryRead(key, value, out var job) ? job.Spec.Body.Length - JobBody.Kept(job.Spec.Body).Length
             : 0;
 
-    private OutcomeRecord[] EndsOf(long[] runs)
+    private OutcomeRecord[] OutcomesOf(long[] runs)
     {
-        var ends = new OutcomeRecord[runs.Length];
+        var outcomes = new OutcomeRecord[runs.Length];
         var unknown = new List<int>();
         for (var i = 0; i < runs.Length; i++)
         {
-            if (!_finalEnds.TryGetValue(runs[i], out ends[i]))
+            if (!_finalOutcomes.TryGetValue(runs[i], out outcomes[i]))
             {
                 unknown.Add(i);
             }
@@ -261,9 +262,9 @@ internal sealed class LivenessScan(Library library, JobReader reader, IRecordLiv
         reader.ReadOutcomes(unknown.Select(i => runs[i]).ToArray(), read);
         for (var i = 0; i < read.Length; i++)
         {
-            ends[unknown[i]] = read[i];
+            outcomes[unknown[i]] = read[i];
         }
 
-        return ends;
+        return outcomes;
     }
 }

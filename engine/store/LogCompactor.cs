@@ -4,7 +4,7 @@ using Sched.Wire.Format;
 
 namespace Sched.Store;
 
-using Library = FasterKV<RecordKey, SpanByte>;
+using Faster = FasterKV<RecordKey, SpanByte>;
 using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunctions>;
 
 /// <summary>
@@ -21,31 +21,31 @@ public sealed class LogCompactor : IDisposable
     private const long PageBytes = 1L << StoreFormat.PageBits;
 
     // The number of pages sampled to estimate how much data is live. Kept low, because each sample reads a whole page.
-    private const int SamplesOfPart = 2;
-    private const int SamplesOfLog = 8;
+    private const int SamplesPerPart = 2;
+    private const int SamplesPerLog = 8;
     private const int RunsPerSample = 1_024;
 
     // The number of jobs read per batch. Kept low because payloads may be large.
-    private const int RunsTogether = 64;
+    private const int RunsPerBatch = 64;
 
-    private readonly Library _library;
+    private readonly Faster _faster;
     private readonly Session _session;
     private readonly JobReader _reader;
-    private readonly IRecordLiveness _needs;
+    private readonly IRecordLiveness _liveness;
     private readonly Lock _boundary;
     private readonly FaultLatch _faultLatch;
     private readonly long _partBytes;
 
     internal LogCompactor(
-        Library library, Session session, Session reading, IRecordLiveness needs, Lock boundary, FaultLatch faultLatch,
-        long partBytes)
+        Faster faster, Session session, Session readSession, IRecordLiveness liveness, Lock boundary,
+        FaultLatch faultLatch, long partBytes)
     {
-        (_library, _session, _needs, _boundary) = (library, session, needs, boundary);
+        (_faster, _session, _liveness, _boundary) = (faster, session, liveness, boundary);
         (_faultLatch, _partBytes) = (faultLatch, partBytes);
-        _reader = new JobReader(reading, library, faultLatch);
+        _reader = new JobReader(readSession, faster, faultLatch);
     }
 
-    public long LogBytes => _library.Log.TailAddress - _library.Log.BeginAddress;
+    public long LogBytes => _faster.Log.TailAddress - _faster.Log.BeginAddress;
 
     private static long PageOf(long address) => address & ~(PageBytes - 1);
 
@@ -57,27 +57,27 @@ public sealed class LogCompactor : IDisposable
     /// <param name="isSpaceShort">
     /// True if the disk is almost full. Compaction then starts once an eighth of the log is obsolete, rather than half.
     /// </param>
-    public CompactedRange? TryShorten(bool isSpaceShort)
+    public CompactedRange? TryCompact(bool isSpaceShort)
     {
         // End the range on a page boundary. Records never cross pages, so no record is split.
-        var begin = _library.Log.BeginAddress;
+        var begin = _faster.Log.BeginAddress;
         var until = PageOf(begin) + _partBytes;
         Invariant.Holds(until == PageOf(until));
-        if (until > _library.Log.SafeReadOnlyAddress || !IsWorthIt(begin, until, isSpaceShort))
+        if (until > _faster.Log.SafeReadOnlyAddress || !ShouldCompact(begin, until, isSpaceShort))
         {
             return null;
         }
 
-        var survey = new LivenessScan(_library, _reader, _needs, _faultLatch);
-        survey.Add(begin, until);
-        survey.Check();
-        CopyOut(survey.Separated, static job => job);
-        CopyOut(survey.WithoutPayload, static job => job with
+        var scan = new LivenessScan(_faster, _reader, _liveness, _faultLatch);
+        scan.Add(begin, until);
+        scan.Check();
+        Rewrite(scan.Separated, static job => job);
+        Rewrite(scan.WithoutPayload, static job => job with
         {
             Spec = job.Spec with { Body = JobBody.Kept(job.Spec.Body) },
         });
-        GiveUp(until, survey.Gone);
-        return new CompactedRange(until - begin, survey.NeededBytes);
+        CompactUntil(until, scan.Obsolete);
+        return new CompactedRange(until - begin, scan.NeededBytes);
     }
 
     public void Dispose()
@@ -86,42 +86,43 @@ public sealed class LogCompactor : IDisposable
         _reader.Dispose();
     }
 
-    private bool IsWorthIt(long begin, long until, bool isSpaceShort)
+    private bool ShouldCompact(long begin, long until, bool isSpaceShort)
     {
-        if (EstimateNeeded(begin, until, SamplesOfPart) <= (until - begin) / 4)
+        if (EstimateLiveBytes(begin, until, SamplesPerPart) <= (until - begin) / 4)
         {
             return true;
         }
 
         // The newest records are not sampled and count as live.
-        var end = _library.Log.SafeReadOnlyAddress;
-        var goneBytesMin = isSpaceShort ? LogBytes / 8 : (LogBytes / 2) + SmallLogBytes;
-        return end - begin > goneBytesMin && end - begin - EstimateNeeded(begin, end, SamplesOfLog) > goneBytesMin;
+        var end = _faster.Log.SafeReadOnlyAddress;
+        var obsoleteBytesMin = isSpaceShort ? LogBytes / 8 : (LogBytes / 2) + SmallLogBytes;
+        return end - begin > obsoleteBytesMin
+            && end - begin - EstimateLiveBytes(begin, end, SamplesPerLog) > obsoleteBytesMin;
     }
 
     /// <summary>Estimates the live bytes between two addresses by sampling across the range.</summary>
-    private long EstimateNeeded(long begin, long end, int samplesMax)
+    private long EstimateLiveBytes(long begin, long end, int samplesMax)
     {
         var pages = (PageOf(end) - PageOf(begin)) / PageBytes;
         var samples = Math.Min(pages, samplesMax);
-        var survey = new LivenessScan(_library, _reader, _needs, _faultLatch);
+        var scan = new LivenessScan(_faster, _reader, _liveness, _faultLatch);
         for (var i = 0; i < samples; i++)
         {
             var page = PageOf(begin) + (pages * i / samples * PageBytes);
-            survey.Add(Math.Max(begin, page), page + PageBytes, RunsPerSample);
+            scan.Add(Math.Max(begin, page), page + PageBytes, RunsPerSample);
         }
 
-        survey.Check();
-        return (long)((double)survey.NeededBytes / survey.Bytes * (end - begin));
+        scan.Check();
+        return (long)((double)scan.NeededBytes / scan.Bytes * (end - begin));
     }
 
     // Rewrites the jobs as new records, so that compaction skips their old records.
-    private void CopyOut(List<long> runs, Func<JobRecord, JobRecord> change)
+    private void Rewrite(List<long> runs, Func<JobRecord, JobRecord> change)
     {
-        foreach (var some in runs.Chunk(RunsTogether))
+        foreach (var batch in runs.Chunk(RunsPerBatch))
         {
-            var jobs = new JobRecord[some.Length];
-            _reader.ReadJobs(some, jobs);
+            var jobs = new JobRecord[batch.Length];
+            _reader.ReadJobs(batch, jobs);
             foreach (var job in jobs.Where(static job => job.Seq != 0))
             {
                 Put(change(job));
@@ -144,18 +145,18 @@ public sealed class LogCompactor : IDisposable
         }
     }
 
-    private void GiveUp(long until, ObsoleteRecords gone)
+    private void CompactUntil(long until, ObsoleteRecords obsolete)
     {
         // Compact one page at a time to hold the lock only briefly, because the apply thread blocks on this lock when
         // it starts a checkpoint.
-        for (var begin = _library.Log.BeginAddress; begin < until; begin = _library.Log.BeginAddress)
+        for (var begin = _faster.Log.BeginAddress; begin < until; begin = _faster.Log.BeginAddress)
         {
             lock (_boundary)
             {
-                _session.Compact(PageOf(begin) + PageBytes, CompactionType.Lookup, gone);
+                _session.Compact(PageOf(begin) + PageBytes, CompactionType.Lookup, obsolete);
             }
 
-            _faultLatch.MustHold();
+            _faultLatch.ThrowIfTripped();
         }
     }
 }

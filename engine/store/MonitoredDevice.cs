@@ -14,7 +14,7 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
     // not stall the Raft log's fsyncs on the same disk.
     private const uint PieceBytes = 64 << 20;
 
-    private readonly ReadAhead _ahead = new(read => Read(inner, faultLatch, read));
+    private readonly ReadAhead _readAhead = new(read => Read(inner, faultLatch, read));
 
     private delegate void Transfer(uint at, uint count, DeviceIOCompletionCallback then);
 
@@ -46,7 +46,7 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
             numBytesToWrite,
             (error, count, _) =>
             {
-                _ahead.Forget(alignedDestinationAddress, numBytesToWrite);
+                _readAhead.Invalidate(alignedDestinationAddress, numBytesToWrite);
                 callback(error, count, context);
             },
             context);
@@ -69,7 +69,7 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
         uint aligned_read_length,
         DeviceIOCompletionCallback callback,
         object context) =>
-        _ahead.Read(
+        _readAhead.Read(
             new FileRead(alignedSourceAddress, alignedDestinationAddress, aligned_read_length, callback, context));
 
     public void ReadAsync(
@@ -87,7 +87,7 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
     /// <summary>
     /// Deletes the segments before an address. Call this only for segments that no kept checkpoint needs.
     /// </summary>
-    public void ReallyTruncate(long address) => inner.TruncateUntilAddress(address);
+    public void DeleteSegmentsBefore(long address) => inner.TruncateUntilAddress(address);
 
     public void TruncateUntilAddress(long toAddress)
     {
@@ -118,17 +118,17 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
 
     public void Dispose() => inner.Dispose();
 
-    private static void Read(IDevice inner, FaultLatch faultLatch, FileRead read) => Move(
+    private static void Read(IDevice inner, FaultLatch faultLatch, FileRead read) => RunTransfer(
         inner, faultLatch, (at, count, then) => inner.ReadAsync(read.From + at, read.To + (nint)at, count, then, null!),
         read.Count, isRead: true, read.Done, read.Context);
 
     private void Write(Transfer transfer, uint count, DeviceIOCompletionCallback done, object context) =>
-        Move(inner, faultLatch, transfer, count, isRead: false, done, context);
+        RunTransfer(inner, faultLatch, transfer, count, isRead: false, done, context);
 
     private void Read(Transfer transfer, uint count, DeviceIOCompletionCallback done, object context) =>
-        Move(inner, faultLatch, transfer, count, isRead: true, done, context);
+        RunTransfer(inner, faultLatch, transfer, count, isRead: true, done, context);
 
-    private static void Move(
+    private static void RunTransfer(
         IDevice inner, FaultLatch faultLatch, Transfer transfer, uint count, bool isRead,
         DeviceIOCompletionCallback done,
         object context)
@@ -139,10 +139,10 @@ internal sealed class MonitoredDevice(IDevice inner, FaultLatch faultLatch) : ID
         void Next()
         {
             var piece = Math.Min(PieceBytes, count - moved);
-            transfer(moved, piece, (error, transferred, _) => After(piece, error, transferred));
+            transfer(moved, piece, (error, transferred, _) => OnCompleted(piece, error, transferred));
         }
 
-        void After(uint piece, uint error, uint transferred)
+        void OnCompleted(uint piece, uint error, uint transferred)
         {
             moved += transferred;
             if (error != 0 || !IsPlausible(piece, transferred))

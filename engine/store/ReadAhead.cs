@@ -12,20 +12,20 @@ internal readonly record struct FileRead(
 /// together. The second read within the same 64 KB block loads the whole block, and later reads in that block are
 /// served from memory. Isolated reads go directly to the file.
 /// </summary>
-/// <param name="pass">Performs the underlying file read.</param>
-internal sealed class ReadAhead(Action<FileRead> pass)
+/// <param name="readFile">Performs the underlying file read.</param>
+internal sealed class ReadAhead(Action<FileRead> readFile)
 {
     private const int BlockBytes = 64 * 1024;
     private const int BlocksMax = 32;
 
-    private readonly Block[] _blocks = [.. Enumerable.Range(0, BlocksMax).Select(_ => new Block(pass))];
+    private readonly Block[] _blocks = [.. Enumerable.Range(0, BlocksMax).Select(_ => new Block(readFile))];
 
     public void Read(in FileRead read)
     {
         var number = (long)(read.From / BlockBytes);
         if (EndOf(in read) > BlockBytes)
         {
-            pass(read);
+            readFile(read);
         }
         else
         {
@@ -34,17 +34,17 @@ internal sealed class ReadAhead(Action<FileRead> pass)
     }
 
     /// <summary>Invalidates the cached blocks in a range. Call this after a write, before notifying FASTER.</summary>
-    public void Forget(ulong from, uint count)
+    public void Invalidate(ulong from, uint count)
     {
         foreach (var block in _blocks)
         {
-            block.Forget((long)(from / BlockBytes), (long)((from + count) / BlockBytes));
+            block.Invalidate((long)(from / BlockBytes), (long)((from + count) / BlockBytes));
         }
     }
 
     private static uint EndOf(in FileRead read) => (uint)(read.From % BlockBytes) + read.Count;
 
-    private sealed class Block(Action<FileRead> pass)
+    private sealed class Block(Action<FileRead> readFile)
     {
         private readonly Lock _blockLock = new();
         private byte[] _bytes = [];
@@ -61,7 +61,7 @@ internal sealed class ReadAhead(Action<FileRead> pass)
 
         public void Read(long number, in FileRead read)
         {
-            bool isHere, isSecond;
+            bool isCached, isSecond;
             lock (_blockLock)
             {
                 if (_number == number && _waiting is not null && !_isOutdated)
@@ -70,13 +70,13 @@ internal sealed class ReadAhead(Action<FileRead> pass)
                     return;
                 }
 
-                isHere = _number == number && TryCopy(in read);
+                isCached = _number == number && TryCopy(in read);
                 isSecond = _number == number && _count == 0 && _waiting is null;
                 if (isSecond)
                 {
                     _waiting = [read];
                 }
-                else if (!isHere && _waiting is null)
+                else if (!isCached && _waiting is null)
                 {
                     (_number, _count) = (number, 0);
                 }
@@ -86,17 +86,17 @@ internal sealed class ReadAhead(Action<FileRead> pass)
             {
                 Fill();
             }
-            else if (isHere)
+            else if (isCached)
             {
                 read.Done(0, read.Count, read.Context);
             }
             else
             {
-                pass(read);
+                readFile(read);
             }
         }
 
-        public void Forget(long first, long last)
+        public void Invalidate(long first, long last)
         {
             lock (_blockLock)
             {
@@ -111,7 +111,7 @@ internal sealed class ReadAhead(Action<FileRead> pass)
         private void Fill()
         {
             _bytes = _bytes.Length > 0 ? _bytes : GC.AllocateUninitializedArray<byte>(BlockBytes, pinned: true);
-            pass(new FileRead(
+            readFile(new FileRead(
                 (ulong)_number * BlockBytes, Marshal.UnsafeAddrOfPinnedArrayElement(_bytes, 0), BlockBytes,
                 (error, count, _) => Complete(error == 0 ? count : 0), this));
         }
@@ -121,25 +121,25 @@ internal sealed class ReadAhead(Action<FileRead> pass)
         private void Complete(uint count)
         {
             var waiting = _waiting!;
-            bool[] isHere;
+            bool[] isCached;
             lock (_blockLock)
             {
                 _count = count;
-                isHere = [.. waiting.Select(read => TryCopy(in read))];
+                isCached = [.. waiting.Select(read => TryCopy(in read))];
                 _count = _isOutdated ? 0 : count;
                 _isOutdated = false;
                 _waiting = null;
             }
 
-            for (var i = 0; i < isHere.Length; i++)
+            for (var i = 0; i < isCached.Length; i++)
             {
-                if (isHere[i])
+                if (isCached[i])
                 {
                     waiting[i].Done(0, waiting[i].Count, waiting[i].Context);
                 }
                 else
                 {
-                    pass(waiting[i]);
+                    readFile(waiting[i]);
                 }
             }
         }

@@ -4,7 +4,7 @@ using Sched.Wire.Format;
 
 namespace Sched.Store;
 
-using Library = FasterKV<RecordKey, SpanByte>;
+using Faster = FasterKV<RecordKey, SpanByte>;
 using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunctions>;
 
 /// <summary>Decodes a value. Returns false when it is corrupt.</summary>
@@ -14,14 +14,14 @@ internal delegate bool RecordLayoutReader<TRecord>(RecordKey key, ReadOnlySpan<b
 /// Reads records in batches: starts all reads, waits for them, checks the fault latch, then verifies and decodes each
 /// value. A corrupt key or value throws <see cref="CorruptRecordException"/>; later reads still work. Not thread-safe.
 /// </summary>
-internal sealed class RecordBlock(Session session, Library library, FaultLatch faultLatch)
+internal sealed class RecordBlock(Session session, Faster faster, FaultLatch faultLatch)
 {
     // The maximum number of concurrent reads. It is limited because each read blocks a thread pool thread, and the disk
     // cannot serve many more at a time.
     private const int ReadsMax = 256;
 
     private readonly List<Slot> _slots = [];
-    private readonly RecordKeyComparer _comparer = (RecordKeyComparer)library.Comparer;
+    private readonly RecordKeyComparer _comparer = (RecordKeyComparer)faster.Comparer;
 
     /// <summary>Creates the exception for a record whose key or value is corrupt on disk.</summary>
     public static CorruptRecordException Corrupt(RecordKey key) =>
@@ -39,11 +39,11 @@ internal sealed class RecordBlock(Session session, Library library, FaultLatch f
         for (var start = 0; start < keys.Length; start += ReadsMax)
         {
             var count = Math.Min(ReadsMax, keys.Length - start);
-            ReadSome(keys.Slice(start, count), found.Slice(start, count), toRecordKey, read);
+            ReadBatch(keys.Slice(start, count), found.Slice(start, count), toRecordKey, read);
         }
     }
 
-    private void ReadSome<TKey, TRecord>(
+    private void ReadBatch<TKey, TRecord>(
         ReadOnlySpan<TKey> keys,
         Span<TRecord> found,
         Func<TKey, RecordKey> toRecordKey,
@@ -61,11 +61,11 @@ internal sealed class RecordBlock(Session session, Library library, FaultLatch f
         var corruptKeysSeen = _comparer.CorruptKeysSeen;
         do
         {
-            begin = library.Log.BeginAddress;
+            begin = faster.Log.BeginAddress;
             ReadMissing(keys, toRecordKey);
-            faultLatch.MustHold();
+            faultLatch.ThrowIfTripped();
         }
-        while (begin != library.Log.BeginAddress);
+        while (begin != faster.Log.BeginAddress);
 
         for (var i = 0; i < keys.Length; i++)
         {
@@ -73,7 +73,7 @@ internal sealed class RecordBlock(Session session, Library library, FaultLatch f
             // newer version of that record.
             var key = toRecordKey(keys[i]);
             found[i] = default;
-            if (_comparer.HasMetCorruptKey(key, corruptKeysSeen)
+            if (_comparer.HasHitCorruptKey(key, corruptKeysSeen)
                 || (_slots[i].IsFound && !read(key, _slots[i].Value, out found[i])))
             {
                 throw Corrupt(key);
@@ -86,7 +86,7 @@ internal sealed class RecordBlock(Session session, Library library, FaultLatch f
         var isPending = false;
         for (var i = 0; i < keys.Length; i++)
         {
-            isPending |= !_slots[i].IsFound && Issue(toRecordKey(keys[i]), _slots[i]);
+            isPending |= !_slots[i].IsFound && StartRead(toRecordKey(keys[i]), _slots[i]);
         }
 
         if (isPending)
@@ -95,7 +95,7 @@ internal sealed class RecordBlock(Session session, Library library, FaultLatch f
         }
     }
 
-    private bool Issue(RecordKey key, Slot slot)
+    private bool StartRead(RecordKey key, Slot slot)
     {
         var status = session.Read(ref key, ref slot, ref slot);
         if (!status.IsPending && !status.Found)

@@ -27,7 +27,7 @@ internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
     public long CorruptKeysSeen => Interlocked.Read(ref _corruptKeysSeen);
 
     /// <summary>Whether a lookup of this key hit a corrupt key after <see cref="CorruptKeysSeen"/> was read.</summary>
-    public bool HasMetCorruptKey(RecordKey key, long seenBefore) =>
+    public bool HasHitCorruptKey(RecordKey key, long seenBefore) =>
         CorruptKeysSeen != seenBefore && _corruptAt.GetValueOrDefault(key) > seenBefore;
 
     public long GetHashCode64(ref RecordKey k)
@@ -57,13 +57,13 @@ internal sealed class RecordKeyComparer : IFasterEqualityComparer<RecordKey>
 
         if ((GetHashCode64(ref k1) ^ GetHashCode64(ref k2)) >>> TagShift != 0)
         {
-            NoteCorruptKey(k1);
+            RecordCorruptKey(k1);
         }
 
         return false;
     }
 
-    private void NoteCorruptKey(RecordKey requested)
+    private void RecordCorruptKey(RecordKey requested)
     {
         var seen = Interlocked.Increment(ref _corruptKeysSeen);
         _corruptAt.AddOrUpdate(requested, seen, (_, last) => Math.Max(last, seen));

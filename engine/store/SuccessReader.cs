@@ -16,17 +16,17 @@ internal sealed class SuccessReader(RecordBlock block)
     private const int RunsPerGroupMin = 16;
 
     // The number of success indexes cached in memory.
-    private const int PlacesMax = 4_096;
+    private const int IndexesMax = 4_096;
 
-    private readonly Dictionary<long, SuccessIndex> _places = [];
-    private readonly SuccessIndex[] _place = new SuccessIndex[1];
+    private readonly Dictionary<long, SuccessIndex> _indexes = [];
+    private readonly SuccessIndex[] _indexBuffer = new SuccessIndex[1];
     private readonly SuccessRecord[] _records = new SuccessRecord[SuccessIndex.RecordsMax];
 
     /// <summary>
     /// Returns the runs' groups if their outcomes can be stored in one batch record; null if each outcome needs its own
     /// record.
     /// </summary>
-    public List<long>? PlacesFor(ReadOnlySpan<long> runs)
+    public List<long>? GroupsFor(ReadOnlySpan<long> runs)
     {
         var groups = new List<long>();
         foreach (var run in runs)
@@ -42,15 +42,15 @@ internal sealed class SuccessReader(RecordBlock block)
             }
         }
 
-        return groups.TrueForAll(group => KnownPlace(group).Count < SuccessIndex.RecordsMax) ? groups : null;
+        return groups.TrueForAll(group => GetIndex(group).Count < SuccessIndex.RecordsMax) ? groups : null;
     }
 
     /// <summary>Adds a record to a group's success index and returns the index.</summary>
     public SuccessIndex Add(long group, long id)
     {
-        var place = KnownPlace(group);
-        Invariant.Holds(place.Count < SuccessIndex.RecordsMax);
-        return _places[group] = place.With(id);
+        var index = GetIndex(group);
+        Invariant.Holds(index.Count < SuccessIndex.RecordsMax);
+        return _indexes[group] = index.With(id);
     }
 
     /// <summary>Fills in the missing outcomes from batched success records.</summary>
@@ -67,7 +67,7 @@ internal sealed class SuccessReader(RecordBlock block)
             if (runs[i] / GroupRuns != last)
             {
                 last = runs[i] / GroupRuns;
-                count = ReadRecords(ReadPlace(last));
+                count = ReadRecords(ReadIndex(last));
             }
 
             found[i] = Find(runs[i], _records.AsSpan(0, count));
@@ -94,31 +94,31 @@ internal sealed class SuccessReader(RecordBlock block)
         return default;
     }
 
-    private SuccessIndex KnownPlace(long group)
+    private SuccessIndex GetIndex(long group)
     {
-        if (!_places.TryGetValue(group, out var place))
+        if (!_indexes.TryGetValue(group, out var index))
         {
-            if (_places.Count == PlacesMax)
+            if (_indexes.Count == IndexesMax)
             {
-                _places.Clear();
+                _indexes.Clear();
             }
 
-            place = ReadPlace(group);
-            _places.Add(group, place);
+            index = ReadIndex(group);
+            _indexes.Add(group, index);
         }
 
-        return place;
+        return index;
     }
 
-    private SuccessIndex ReadPlace(long group)
+    private SuccessIndex ReadIndex(long group)
     {
-        block.Read<long, SuccessIndex>([group], _place, RecordKey.OfSuccessPlace, SuccessIndexLayout.TryRead);
-        return _place[0];
+        block.Read<long, SuccessIndex>([group], _indexBuffer, RecordKey.OfSuccessPlace, SuccessIndexLayout.TryRead);
+        return _indexBuffer[0];
     }
 
-    private int ReadRecords(in SuccessIndex place)
+    private int ReadRecords(in SuccessIndex index)
     {
-        block.Read(place.Ids, _records, RecordKey.OfSuccesses, SuccessRecordLayout.TryRead);
-        return place.Count;
+        block.Read(index.Ids, _records, RecordKey.OfSuccesses, SuccessRecordLayout.TryRead);
+        return index.Count;
     }
 }

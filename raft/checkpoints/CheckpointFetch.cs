@@ -8,7 +8,7 @@ namespace Sched.Raft;
 /// Downloads an offered checkpoint into the <c>incoming</c> directory, which mirrors the data directory's layout. An
 /// interrupted download resumes where it stopped. A file is complete once its hash matches and it is synced.
 /// </summary>
-/// <param name="removesState">
+/// <param name="tryRemoveState">
 /// Called with the shortfall in bytes if the download does not fit on disk. Returns true if this node will delete its
 /// own state to make room, and restart.
 /// </param>
@@ -17,7 +17,7 @@ internal sealed partial class CheckpointFetch(
     IReadOnlyList<ICheckpointPart> parts,
     ICheckpointSource source,
     Func<long> space,
-    Func<long, bool> removesState,
+    Func<long, bool> tryRemoveState,
     FailStop failStop,
     ILogger logger)
     : IAsyncDisposable
@@ -69,7 +69,7 @@ internal sealed partial class CheckpointFetch(
             }
 
             _offer = offer;
-            Replace((last, token) => RunAfterAsync(last, offer, token));
+            Replace((previous, token) => RunAfterAsync(previous, offer, token));
         }
     }
 
@@ -96,14 +96,14 @@ internal sealed partial class CheckpointFetch(
     }
 
     /// <summary>Deletes all downloaded files. Call this only while no checkpoint is being installed.</summary>
-    public Task GiveUpAsync()
+    public Task AbortAsync()
     {
         lock (_startLock)
         {
             BlockingReason = null;
             if (!_stopping.IsCancellationRequested && Directory.Exists(Dir))
             {
-                Replace((last, _) => DeleteAfterAsync(last));
+                Replace((previous, _) => DeleteAfterAsync(previous));
             }
 
             return _running;
@@ -126,10 +126,10 @@ internal sealed partial class CheckpointFetch(
         _running = next(_running, _replaced.Token);
     }
 
-    private async Task RunAfterAsync(Task last, CheckpointOffer offer, CancellationToken token)
+    private async Task RunAfterAsync(Task previous, CheckpointOffer offer, CancellationToken token)
     {
         await Task.Yield();
-        await last.ConfigureAwait(false);
+        await previous.ConfigureAwait(false);
         var id = offer.Manifest.Id;
         try
         {
@@ -159,14 +159,14 @@ internal sealed partial class CheckpointFetch(
         catch (Exception e)
         {
             // The leader resends the checkpoint request several times a second, which resumes the download.
-            Log.BrokenOff(logger, id.Index, Volatile.Read(ref _bytes), Volatile.Read(ref _totalBytes), e.Message);
+            Log.Interrupted(logger, id.Index, Volatile.Read(ref _bytes), Volatile.Read(ref _totalBytes), e.Message);
         }
     }
 
-    private async Task DeleteAfterAsync(Task last)
+    private async Task DeleteAfterAsync(Task previous)
     {
         await Task.Yield();
-        await last.ConfigureAwait(false);
+        await previous.ConfigureAwait(false);
         _verified.Clear();
         try
         {
@@ -185,7 +185,7 @@ internal sealed partial class CheckpointFetch(
         Volatile.Write(ref _totalBytes, files.Sum(file => file.Length));
         Volatile.Write(ref _bytes, 0);
         RemoveExcept(files.Select(file => PathOf(file.Path)).ToHashSet(StringComparer.Ordinal));
-        MustFit(files);
+        ThrowIfNoSpace(files);
         Log.Fetching(logger, manifest.Id.Index, offer.Address, files.Length, _totalBytes);
         foreach (var file in files)
         {
@@ -204,11 +204,11 @@ internal sealed partial class CheckpointFetch(
         CheckedFile.FsyncPath(Path.GetDirectoryName(Dir)!);
     }
 
-    private void MustFit(HashedFile[] files)
+    private void ThrowIfNoSpace(HashedFile[] files)
     {
         var missing = files.Sum(file => file.Length - Math.Min(file.Length, BytesOf(file)));
         var free = space();
-        if (missing > free && removesState(missing - free))
+        if (missing > free && tryRemoveState(missing - free))
         {
             throw new IOException("The download does not fit on the disk, so this node deletes its own state first.");
         }
@@ -323,6 +323,6 @@ internal sealed partial class CheckpointFetch(
         [LoggerMessage(3, LogLevel.Warning,
             "The download of checkpoint {Index} was interrupted at {Bytes} of {All} bytes. It will resume from there. "
             + "{Why}")]
-        public static partial void BrokenOff(ILogger logger, long index, long bytes, long all, string why);
+        public static partial void Interrupted(ILogger logger, long index, long bytes, long all, string why);
     }
 }

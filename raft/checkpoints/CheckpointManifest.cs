@@ -14,7 +14,7 @@ internal sealed record CheckpointManifest(
 {
     public const string FileName = "manifest";
     private const int Version = 2;
-    private const int SumBytes = 8;
+    private const int ChecksumBytes = 8;
 
     /// <summary>The most recently skipped entries. Retries of the requests in these entries are rejected.</summary>
     public IReadOnlyList<SkipEntryRecord> SkippedEntries { get; init; } = [];
@@ -72,19 +72,20 @@ internal sealed record CheckpointManifest(
     }
 
     /// <param name="bytes">The result of <see cref="Encode"/>.</param>
-    /// <param name="what">The subject of the error message, such as the file's path.</param>
-    public static CheckpointManifest Decode(ReadOnlySpan<byte> bytes, string what)
+    /// <param name="subject">The subject of the error message, such as the file's path.</param>
+    public static CheckpointManifest Decode(ReadOnlySpan<byte> bytes, string subject)
     {
-        if (bytes.Length < SumBytes
-            || XxHash3.HashToUInt64(bytes[..^SumBytes]) != BinaryPrimitives.ReadUInt64LittleEndian(bytes[^SumBytes..]))
+        if (bytes.Length < ChecksumBytes
+            || XxHash3.HashToUInt64(bytes[..^ChecksumBytes])
+                != BinaryPrimitives.ReadUInt64LittleEndian(bytes[^ChecksumBytes..]))
         {
-            throw new IOException($"{what} is corrupt: hash mismatch.");
+            throw new IOException($"{subject} is corrupt: hash mismatch.");
         }
 
         using var reader = new BinaryReader(new MemoryStream(bytes.ToArray()), Encoding.UTF8);
         if (reader.ReadInt32() is var version && version != Version)
         {
-            throw new IOException($"{what} has version {version}, but this build reads version {Version}.");
+            throw new IOException($"{subject} has version {version}, but this build reads version {Version}.");
         }
 
         return Decode(reader);
@@ -102,13 +103,13 @@ internal sealed record CheckpointManifest(
             parts[i] = ReadPart(reader);
         }
 
-        var leftOut = new SkipEntryRecord[reader.ReadInt32()];
-        for (var i = 0; i < leftOut.Length; i++)
+        var skipped = new SkipEntryRecord[reader.ReadInt32()];
+        for (var i = 0; i < skipped.Length; i++)
         {
-            leftOut[i] = SkipEntryRecord.Decode(reader.ReadBytes(SkipEntryRecord.Size));
+            skipped[i] = SkipEntryRecord.Decode(reader.ReadBytes(SkipEntryRecord.Size));
         }
 
-        return new CheckpointManifest(checkpoint, membersVersion, members, digest, parts) { SkippedEntries = leftOut };
+        return new CheckpointManifest(checkpoint, membersVersion, members, digest, parts) { SkippedEntries = skipped };
     }
 
     private static void WritePart(BinaryWriter writer, PartManifest part)

@@ -8,13 +8,13 @@ namespace Sched.Raft;
 /// silently and a corrupt file can prevent a later startup. If a file is corrupt, the node reports it and keeps
 /// running, since a restart would not repair the file.
 /// </summary>
-/// <param name="found">Called after each scrub, with a message naming the corrupt file, or null.</param>
+/// <param name="report">Called after each scrub, with a message naming the corrupt file, or null.</param>
 internal sealed partial class CheckpointScrub(
-    string dataDirectory, CheckpointStore checkpoints, Action<string?> found, ILogger logger) : IAsyncDisposable
+    string dataDirectory, CheckpointStore checkpoints, Action<string?> report, ILogger logger) : IAsyncDisposable
 {
     private const long BytesPerSecond = 20L << 20;
 
-    private static readonly TimeSpan AfterStart = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan InitialDelay = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Interval = TimeSpan.FromDays(1);
 
     private readonly CancellationTokenSource _stopping = new();
@@ -33,7 +33,7 @@ internal sealed partial class CheckpointScrub(
     // Runs on a dedicated thread, which sleeps most of the time.
     private void Run()
     {
-        for (var pause = AfterStart; !_stopping.Token.WaitHandle.WaitOne(pause); pause = Interval)
+        for (var pause = InitialDelay; !_stopping.Token.WaitHandle.WaitOne(pause); pause = Interval)
         {
             try
             {
@@ -50,33 +50,33 @@ internal sealed partial class CheckpointScrub(
     public void Scrub()
     {
         var checkpoint = checkpoints.Current.Latest;
-        var pace = new IoThrottle(BytesPerSecond);
+        var throttle = new IoThrottle(BytesPerSecond);
         foreach (var file in checkpoints.FilesOf(checkpoint))
         {
             try
             {
                 file.Verify(dataDirectory, Wait);
             }
-            catch (IOException e) when (!checkpoints.Current.Names(checkpoint))
+            catch (IOException e) when (!checkpoints.Current.Contains(checkpoint))
             {
                 // The checkpoint was replaced while it was read, and its files were deleted.
-                Log.Gone(logger, checkpoint.Index, e.Message);
+                Log.Replaced(logger, checkpoint.Index, e.Message);
                 return;
             }
             catch (IOException e)
             {
-                found(e.Message);
+                report(e.Message);
                 return;
             }
         }
 
-        found(null);
-        Log.Scrubbed(logger, checkpoint.Index, pace.Bytes);
+        report(null);
+        Log.Scrubbed(logger, checkpoint.Index, throttle.Bytes);
 
         void Wait(int read)
         {
-            pace.Add(read);
-            _stopping.Token.WaitHandle.WaitOne(pace.Wait);
+            throttle.Add(read);
+            _stopping.Token.WaitHandle.WaitOne(throttle.Wait);
             _stopping.Token.ThrowIfCancellationRequested();
         }
     }
@@ -87,6 +87,6 @@ internal sealed partial class CheckpointScrub(
         public static partial void Scrubbed(ILogger logger, long index, long bytes);
 
         [LoggerMessage(2, LogLevel.Debug, "Checkpoint {Index} was replaced while it was read: {Why}")]
-        public static partial void Gone(ILogger logger, long index, string why);
+        public static partial void Replaced(ILogger logger, long index, string why);
     }
 }

@@ -8,20 +8,20 @@ internal sealed partial class CheckpointStore
     private async Task WriteFilesAsync(PendingCheckpoint pending, CancellationToken token)
     {
         DeleteCheckpoint(pending.Id);
-        var fresh = FreshDirectoryOf(pending.Id);
-        Directory.CreateDirectory(fresh);
-        var manifest = await CompletePartsAsync(pending, fresh, token).ConfigureAwait(false);
-        CheckedFile.Replace(Path.Combine(fresh, CheckpointManifest.FileName), manifest.Encode());
-        CheckedFile.RenameDirectory(fresh, DirectoryOf(pending.Id));
-        _manifests[pending.Id] = Verified(pending.Id);
+        var temporary = TempDirectoryOf(pending.Id);
+        Directory.CreateDirectory(temporary);
+        var manifest = await CompletePartsAsync(pending, temporary, token).ConfigureAwait(false);
+        CheckedFile.Replace(Path.Combine(temporary, CheckpointManifest.FileName), manifest.Encode());
+        CheckedFile.RenameDirectory(temporary, DirectoryOf(pending.Id));
+        _manifests[pending.Id] = ReadVerified(pending.Id);
     }
 
-    private string FreshDirectoryOf(CheckpointId checkpoint) => DirectoryOf(checkpoint) + ".tmp";
+    private string TempDirectoryOf(CheckpointId checkpoint) => DirectoryOf(checkpoint) + ".tmp";
 
     private void DeleteCheckpoint(CheckpointId checkpoint)
     {
         _manifests.TryRemove(checkpoint, out _);
-        DeleteDirectory(FreshDirectoryOf(checkpoint));
+        DeleteDirectory(TempDirectoryOf(checkpoint));
         DeleteDirectory(DirectoryOf(checkpoint));
     }
 
@@ -71,7 +71,7 @@ internal sealed partial class CheckpointStore
 
     // Deletes the files of replaced checkpoints. Call this only after the updated CURRENT file is on disk, because
     // until then a restart would load the old checkpoints.
-    private void Sweep()
+    private void DeleteObsolete()
     {
         var (latest, previous) = _current;
         foreach (var id in _manifests.Keys.Where(id => id != latest && id != previous).ToArray())

@@ -18,7 +18,7 @@ internal sealed partial class CheckpointStore
     /// </summary>
     public void Install(CheckpointId checkpoint)
     {
-        new CurrentCheckpoints(checkpoint, checkpoint).Write(PathOfInstalling);
+        new CurrentCheckpoints(checkpoint, checkpoint).Write(InstallingPath);
         foreach (var part in _parts)
         {
             part.Close();
@@ -34,14 +34,14 @@ internal sealed partial class CheckpointStore
 
         _current = new CurrentCheckpoints(checkpoint, checkpoint);
         FinishOpening(_current);
-        Sweep();
+        DeleteObsolete();
         Log.Installed(_logger, checkpoint.Index);
     }
 
     /// <summary>True when an installation has begun, so the downloaded files are part of this node's state.</summary>
-    public bool IsInstalling => File.Exists(PathOfInstalling);
+    public bool IsInstalling => File.Exists(InstallingPath);
 
-    private string PathOfInstalling => Path.Combine(_dataDirectory, InstallingName);
+    private string InstallingPath => Path.Combine(_dataDirectory, InstallingName);
 
     private void FinishInstallation()
     {
@@ -50,25 +50,25 @@ internal sealed partial class CheckpointStore
             return;
         }
 
-        var installed = CurrentCheckpoints.Read(PathOfInstalling);
+        var installed = CurrentCheckpoints.Read(InstallingPath);
         var incoming = Path.Combine(_dataDirectory, IncomingName);
         if (Directory.Exists(incoming))
         {
             // Subdirectories of "checkpoints" are moved individually. Any other directory is replaced as a whole.
-            foreach (var fresh in Directory.GetDirectories(incoming).SelectMany(
+            foreach (var source in Directory.GetDirectories(incoming).SelectMany(
                 directory =>
                     Path.GetFileName(directory) == DirectoryName ? Directory.GetDirectories(directory) : [directory]))
             {
-                var place = Path.Combine(_dataDirectory, Path.GetRelativePath(incoming, fresh));
-                DeleteDirectory(place);
-                Directory.Move(fresh, place);
+                var target = Path.Combine(_dataDirectory, Path.GetRelativePath(incoming, source));
+                DeleteDirectory(target);
+                Directory.Move(source, target);
             }
         }
 
         CheckedFile.FsyncPath(_root);
         CheckedFile.FsyncPath(_dataDirectory);
         installed.Write(_currentPath);
-        File.Delete(PathOfInstalling);
+        File.Delete(InstallingPath);
         DeleteDirectory(incoming);
         CheckedFile.FsyncPath(_dataDirectory);
     }

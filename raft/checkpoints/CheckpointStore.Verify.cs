@@ -15,32 +15,33 @@ internal sealed partial class CheckpointStore
     /// <exception cref="InvalidDataException">The file that names the checkpoints is corrupt.</exception>
     public IEnumerable<DataDirFault> FindFaults()
     {
-        var (latest, previous) = CurrentCheckpoints.Read(IsInstalling ? PathOfInstalling : _currentPath);
-        if (IsInstalling || File.Exists(PathOfOpening))
+        var (latest, previous) = CurrentCheckpoints.Read(IsInstalling ? InstallingPath : _currentPath);
+        if (IsInstalling || File.Exists(OpeningPath))
         {
             return [Interrupted(_dataDirectory)];
         }
 
-        var ofLatest = ErrorsOf(latest);
-        var ofPrevious = latest == previous ? ofLatest : ErrorsOf(previous);
+        var latestErrors = ErrorsOf(latest);
+        var previousErrors = latest == previous ? latestErrors : ErrorsOf(previous);
 
         // A start falls back only if it notices the corruption, and it does not read all of a large checkpoint.
-        var isFatal = ofLatest.Length > 0 && (ofPrevious.Length > 0 || IsWhole(() => Verified(latest), out _));
-        return ofLatest.Union(ofPrevious).Select(error => new DataDirFault(error, isFatal));
+        var isFatal = latestErrors.Length > 0
+            && (previousErrors.Length > 0 || TryRun(() => ReadVerified(latest), out _));
+        return latestErrors.Union(previousErrors).Select(error => new DataDirFault(error, isFatal));
     }
 
     private string[] ErrorsOf(CheckpointId checkpoint)
     {
         HashedFile[] files = [];
         if (!checkpoint.IsNone
-            && !IsWhole(() => files = FilesOf(CheckpointManifest.Read(DirectoryOf(checkpoint))), out var unlisted))
+            && !TryRun(() => files = FilesOf(CheckpointManifest.Read(DirectoryOf(checkpoint))), out var manifestError))
         {
-            return [unlisted!.Message];
+            return [manifestError!.Message];
         }
 
         return
         [
-            .. files.Select(file => IsWhole(() => file.Verify(_dataDirectory), out var error) ? null : error!.Message)
+            .. files.Select(file => TryRun(() => file.Verify(_dataDirectory), out var error) ? null : error!.Message)
                 .OfType<string>(),
         ];
     }

@@ -77,7 +77,7 @@ internal sealed partial class CheckpointStore
         ReadPrevious(current.Previous);
         FinishOpening(current);
         _current = current;
-        Sweep();
+        DeleteObsolete();
         return current.Latest;
     }
 
@@ -96,7 +96,7 @@ internal sealed partial class CheckpointStore
         try
         {
             await WriteFilesAsync(pending, token).ConfigureAwait(false);
-            MustNotBeFrozen();
+            ThrowIfFrozen();
         }
         catch (Exception e) when (e is not FsyncFailedException)
         {
@@ -104,7 +104,7 @@ internal sealed partial class CheckpointStore
             DeleteCheckpoint(pending.Id);
             foreach (var part in _parts)
             {
-                part.GiveUp();
+                part.Abort();
             }
 
             throw;
@@ -114,7 +114,7 @@ internal sealed partial class CheckpointStore
         var next = new CurrentCheckpoints(pending.Id, isPreviousInUse() ? previous : latest);
         next.Write(_currentPath);
         _current = next;
-        Sweep();
+        DeleteObsolete();
     }
 
     /// <summary>
@@ -124,7 +124,7 @@ internal sealed partial class CheckpointStore
     public void Freeze() => _isFrozen = true;
 
     /// <summary>Throws after <see cref="Freeze"/>.</summary>
-    public void MustNotBeFrozen()
+    public void ThrowIfFrozen()
     {
         if (_isFrozen)
         {
@@ -136,7 +136,7 @@ internal sealed partial class CheckpointStore
     /// Throws if the next checkpoint will not fit on disk. The estimate is the size of the latest checkpoint, excluding
     /// the store's files, which checkpoints share.
     /// </summary>
-    public void MustFit(long space)
+    public void ThrowIfNoSpace(long space)
     {
         var directory = Path.Combine(DirectoryName, _current.Latest.Directory);
         var bytes = FilesOf(_current.Latest).Where(file => Path.GetDirectoryName(file.Path) == directory)
@@ -149,7 +149,7 @@ internal sealed partial class CheckpointStore
     }
 
     /// <summary>Makes the next startup load a checkpoint from before the given entry.</summary>
-    public void GoBackBefore(long index)
+    public void RollBackBefore(long index)
     {
         Freeze();
         if (_current.Latest.Index < index)
@@ -209,14 +209,14 @@ internal sealed partial class CheckpointStore
     private HashedFile[] FilesOf(CheckpointManifest manifest) =>
         [.. _parts.SelectMany(part => part.FilesOf(manifest.Of(part)))];
 
-    private string PathOfOpening => Path.Combine(_dataDirectory, OpeningName);
+    private string OpeningPath => Path.Combine(_dataDirectory, OpeningName);
 
     // Rewrites the manifests of the latest and the previous checkpoint, because opening a checkpoint modifies files
     // that the two may share. If the process crashes before this is done, the next startup finds the OPENING file and
     // repeats this step.
     private void FinishOpening(CurrentCheckpoints current)
     {
-        if (!File.Exists(PathOfOpening))
+        if (!File.Exists(OpeningPath))
         {
             return;
         }
@@ -237,7 +237,7 @@ internal sealed partial class CheckpointStore
             }
         }
 
-        File.Delete(PathOfOpening);
+        File.Delete(OpeningPath);
         CheckedFile.FsyncPath(_dataDirectory);
     }
 
@@ -279,15 +279,15 @@ internal sealed partial class CheckpointStore
         }
 
         CheckpointManifest? manifest = null;
-        if (!IsWhole(() => manifest = Verified(checkpoint), out error))
+        if (!TryRun(() => manifest = ReadVerified(checkpoint), out error))
         {
             return false;
         }
 
         // A failure here indicates a bad disk, not a corrupt checkpoint, so let startup fail instead of falling back to
         // the older checkpoint.
-        CheckedFile.Replace(PathOfOpening, []);
-        return IsWhole(
+        CheckedFile.Replace(OpeningPath, []);
+        return TryRun(
             () =>
             {
                 foreach (var part in _parts)
@@ -305,7 +305,7 @@ internal sealed partial class CheckpointStore
             out error);
     }
 
-    private static bool IsWhole(Action read, out Exception? error)
+    private static bool TryRun(Action read, out Exception? error)
     {
         try
         {
@@ -339,7 +339,7 @@ internal sealed partial class CheckpointStore
         }
     }
 
-    private CheckpointManifest Verified(CheckpointId checkpoint)
+    private CheckpointManifest ReadVerified(CheckpointId checkpoint)
     {
         var directory = DirectoryOf(checkpoint);
         var manifest = CheckpointManifest.Read(directory);

@@ -28,26 +28,26 @@ internal sealed partial class Checkpointer(
     /// Takes a checkpoint of the current state and waits for it. Returns the index of the latest checkpoint, which may
     /// be an older one if nothing new was applied.
     /// </summary>
-    public async Task<long> MakeAsync(CancellationToken token)
+    public async Task<long> TakeAsync(CancellationToken token)
     {
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
-        await stateMachine.FilesGate.WaitAsync(both.Token).ConfigureAwait(false);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(token, _stopping.Token);
+        await stateMachine.FilesGate.WaitAsync(linked.Token).ConfigureAwait(false);
         try
         {
-            var begun = options.Time.GetTimestamp();
+            var startedAt = options.Time.GetTimestamp();
             if (stateMachine.TryBeginCheckpoint(options.Parts, options.Digest, log.LeaderTerm, out var pending))
             {
                 // Flush first, so that the checkpoint is never ahead of the on-disk log. A majority can commit an entry
                 // before this node has persisted it.
                 log.Flush();
                 Invariant.Holds(log.LastEntryIndex >= pending.Id.Index);
-                await checkpoints.WriteAsync(pending, isPreviousInUse, both.Token).ConfigureAwait(false);
+                await checkpoints.WriteAsync(pending, isPreviousInUse, linked.Token).ConfigureAwait(false);
                 log.RemoveThrough(checkpoints.Current.Previous);
 
                 // The node has caught up, so any partial download is no longer needed.
-                await fetch.GiveUpAsync().ConfigureAwait(false);
-                Log.Made(
-                    logger, pending.Id.Index, options.Time.GetElapsedTime(begun).TotalSeconds,
+                await fetch.AbortAsync().ConfigureAwait(false);
+                Log.Written(
+                    logger, pending.Id.Index, options.Time.GetElapsedTime(startedAt).TotalSeconds,
                     pending.Pause.TotalMilliseconds, checkpoints.Current.Previous.Index);
                 options.CheckpointEnded(null);
             }
@@ -59,7 +59,7 @@ internal sealed partial class Checkpointer(
             failStop.Fail(e);
             throw;
         }
-        catch (Exception e) when (!both.IsCancellationRequested)
+        catch (Exception e) when (!linked.IsCancellationRequested)
         {
             // The existing checkpoints are unchanged. The next attempt writes new files.
             options.CheckpointEnded(e);
@@ -84,7 +84,7 @@ internal sealed partial class Checkpointer(
     {
         try
         {
-            await MakeAsync(_stopping.Token).ConfigureAwait(false);
+            await TakeAsync(_stopping.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (_stopping.IsCancellationRequested)
         {
@@ -105,7 +105,7 @@ internal sealed partial class Checkpointer(
         [LoggerMessage(1, LogLevel.Information,
             "Wrote checkpoint {Latest}. It took {Seconds:0.0} s and blocked writes for {Pause:0.0} ms. The log "
             + "now begins after checkpoint {Previous}.")]
-        public static partial void Made(ILogger logger, long latest, double seconds, double pause, long previous);
+        public static partial void Written(ILogger logger, long latest, double seconds, double pause, long previous);
 
         [LoggerMessage(2, LogLevel.Error, "The checkpoint failed. The node will try again when the next one is due.")]
         public static partial void Failed(ILogger logger, Exception error);

@@ -12,11 +12,11 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed record CurrentCheckpoints(CheckpointId Latest, CheckpointId Previous)
 {
-    private const string Title = "sched checkpoints 1";
+    private const string Header = "sched checkpoints 1";
 
     public static readonly CurrentCheckpoints None = new(CheckpointId.None, CheckpointId.None);
 
-    public bool Names(CheckpointId checkpoint) => checkpoint == Latest || checkpoint == Previous;
+    public bool Contains(CheckpointId checkpoint) => checkpoint == Latest || checkpoint == Previous;
 
     public static CurrentCheckpoints Read(string path)
     {
@@ -26,8 +26,8 @@ internal sealed record CurrentCheckpoints(CheckpointId Latest, CheckpointId Prev
         }
 
         var lines = File.ReadAllLines(path);
-        if (lines is [Title, var latest, var previous, var sum]
-            && sum == SumOf(latest, previous)
+        if (lines is [Header, var latest, var previous, var checksum]
+            && checksum == ChecksumOf(latest, previous)
             && TryParse(latest, "latest", out var latestId)
             && TryParse(previous, "previous", out var previousId))
         {
@@ -42,21 +42,21 @@ internal sealed record CurrentCheckpoints(CheckpointId Latest, CheckpointId Prev
         Invariant.Holds(Previous.Index <= Latest.Index);
         var latest = Line("latest", Latest);
         var previous = Line("previous", Previous);
-        var text = $"{Title}\n{latest}\n{previous}\n{SumOf(latest, previous)}\n";
+        var text = $"{Header}\n{latest}\n{previous}\n{ChecksumOf(latest, previous)}\n";
         CheckedFile.Replace(path, Encoding.ASCII.GetBytes(text));
     }
 
-    private static string Line(string word, CheckpointId checkpoint)
-        => string.Create(CultureInfo.InvariantCulture, $"{word} {checkpoint.Index} {checkpoint.Term}");
+    private static string Line(string label, CheckpointId checkpoint)
+        => string.Create(CultureInfo.InvariantCulture, $"{label} {checkpoint.Index} {checkpoint.Term}");
 
-    private static string SumOf(string latest, string previous)
+    private static string ChecksumOf(string latest, string previous)
         => Crc32.HashToUInt32(Encoding.ASCII.GetBytes(latest + "\n" + previous))
             .ToString("x8", CultureInfo.InvariantCulture);
 
-    private static bool TryParse(string line, string word, out CheckpointId checkpoint)
+    private static bool TryParse(string line, string label, out CheckpointId checkpoint)
     {
         checkpoint = CheckpointId.None;
-        if (line.Split(' ') is not [var first, var index, var term] || first != word
+        if (line.Split(' ') is not [var first, var index, var term] || first != label
             || !long.TryParse(index, CultureInfo.InvariantCulture, out var indexNumber)
             || !long.TryParse(term, CultureInfo.InvariantCulture, out var termNumber))
         {

@@ -8,9 +8,9 @@ internal static class DiskSpaceMessage
     public static string Of(long bytes, long space)
     {
         const long BytesPerMb = 1 << 20;
-        return $"It needs {Up(bytes)} MB, and {Math.Max(space, 0) / BytesPerMb} MB are available. Free up "
-            + $"{Up(bytes - space)} MB more.";
+        return $"It needs {CeilingMb(bytes)} MB, and {Math.Max(space, 0) / BytesPerMb} MB are available. Free up "
+            + $"{CeilingMb(bytes - space)} MB more.";
 
-        static long Up(long value) => (value + BytesPerMb - 1) / BytesPerMb;
+        static long CeilingMb(long value) => (value + BytesPerMb - 1) / BytesPerMb;
     }
 }

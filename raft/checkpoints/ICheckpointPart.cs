@@ -27,7 +27,7 @@ public interface ICheckpointPart
     /// <summary>
     /// Called when the checkpoint has failed, possibly in another part. Frees what <see cref="BeginAt"/> captured.
     /// </summary>
-    void GiveUp()
+    void Abort()
     {
     }
 

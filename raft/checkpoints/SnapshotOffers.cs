@@ -8,14 +8,14 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class SnapshotOffers(TimeProvider time)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
     private readonly ConditionalWeakTable<object, StrongBox<long>> _offeredAt = [];
 
-    public bool MayOffer(object peer)
+    public bool TryRecordOffer(object peer)
     {
         var now = time.GetTimestamp();
-        if (_offeredAt.TryGetValue(peer, out var last) && time.GetElapsedTime(last.Value, now) < Pause)
+        if (_offeredAt.TryGetValue(peer, out var last) && time.GetElapsedTime(last.Value, now) < Interval)
         {
             return false;
         }

@@ -10,20 +10,20 @@ internal static class StateRemoval
 {
     // A marker file that exists until the removal is complete. If it exists at startup, the remaining files are
     // deleted.
-    private const string MarkName = "REMOVING";
+    private const string MarkerName = "REMOVING";
 
     /// <summary>Schedules the removal. The process must exit; the next startup deletes the files.</summary>
-    public static void Begin(string dataDirectory) => CheckedFile.Replace(Path.Combine(dataDirectory, MarkName), []);
+    public static void Begin(string dataDirectory) => CheckedFile.Replace(Path.Combine(dataDirectory, MarkerName), []);
 
-    public static bool IsPending(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, MarkName));
+    public static bool IsPending(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, MarkerName));
 
     /// <summary>Cancels the removal, unless deletion has already started.</summary>
     public static void Cancel(string dataDirectory)
     {
-        var mark = new FileInfo(Path.Combine(dataDirectory, MarkName));
-        if (mark is { Exists: true, Length: 0 })
+        var marker = new FileInfo(Path.Combine(dataDirectory, MarkerName));
+        if (marker is { Exists: true, Length: 0 })
         {
-            mark.Delete();
+            marker.Delete();
             CheckedFile.FsyncPath(dataDirectory);
         }
     }
@@ -31,15 +31,15 @@ internal static class StateRemoval
     /// <summary>Performs a scheduled removal. Call this before anything is opened.</summary>
     public static void Finish(string dataDirectory, IReadOnlyList<ICheckpointPart> parts)
     {
-        var mark = Path.Combine(dataDirectory, MarkName);
-        if (!File.Exists(mark))
+        var marker = Path.Combine(dataDirectory, MarkerName);
+        if (!File.Exists(marker))
         {
             return;
         }
 
         // A non-empty marker file means that deletion has started and can no longer be cancelled.
-        CheckedFile.Replace(mark, [1]);
-        LogRecovery.Forget(dataDirectory);
+        CheckedFile.Replace(marker, [1]);
+        LogRecovery.DeleteLog(dataDirectory);
         CheckpointStore.Delete(dataDirectory);
         foreach (var part in parts)
         {
@@ -47,7 +47,7 @@ internal static class StateRemoval
         }
 
         CheckedFile.FsyncPath(dataDirectory);
-        File.Delete(mark);
+        File.Delete(marker);
         CheckedFile.FsyncPath(dataDirectory);
     }
 }

@@ -55,7 +55,7 @@ public sealed record FailedEntry
         other is not null && (Index, Term, Checksum) == (other.Index, other.Term, other.Checksum);
 
     /// <summary>Combines this failure with an earlier one on the same entry.</summary>
-    public FailedEntry After(FailedEntry? earlier) => earlier is null || !IsSameEntry(earlier)
+    public FailedEntry MergeWith(FailedEntry? earlier) => earlier is null || !IsSameEntry(earlier)
         ? this
         : this with
         {

@@ -54,14 +54,14 @@ internal sealed partial class FailedEntryFile
             AtMs = error.AtMs,
             IsUnacknowledged = isUnacknowledged,
             IsOwnCommand = error.IsOwnCommand,
-        }.After(_entry);
+        }.MergeWith(_entry);
         _entry.Save(_path);
     }
 
     /// <summary>
     /// Call this when entries up to an index have been applied or skipped. Clears the failed entry if it is among them.
     /// </summary>
-    public void Passed(long index)
+    public void ClearThrough(long index)
     {
         // Delete the file before any client gets a response, because the file may record the entry as unacknowledged.
         if (_entry is { } failed && failed.Index <= index)
@@ -69,7 +69,7 @@ internal sealed partial class FailedEntryFile
             File.Delete(_path);
             CheckedFile.FsyncPath(_options.DataDirectory);
             _entry = null;
-            Log.Over(_logger, failed.Index);
+            Log.Cleared(_logger, failed.Index);
         }
     }
 
@@ -79,6 +79,6 @@ internal sealed partial class FailedEntryFile
         public static partial void Corrupt(ILogger logger, string fault);
 
         [LoggerMessage(2, LogLevel.Information, "Failed entry {Index} no longer blocks this node.")]
-        public static partial void Over(ILogger logger, long index);
+        public static partial void Cleared(ILogger logger, long index);
     }
 }

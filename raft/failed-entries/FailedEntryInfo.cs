@@ -29,7 +29,7 @@ public sealed record FailedEntryInfo
     /// True when a majority has applied all entries before the failed entry. Those entries can no longer be skipped, so
     /// the state is safe to read.
     /// </summary>
-    public bool IsShared => IsMajority(Others.Count(other => other.AppliedIndex >= Entry.Index - 1) + 1);
+    public bool IsSafeToRead => IsMajority(Others.Count(other => other.AppliedIndex >= Entry.Index - 1) + 1);
 
     internal FailedEntry Entry => Own.Failed
         ?? throw new InvalidOperationException($"Node {Own.Name} has not failed on an entry.");
@@ -39,7 +39,7 @@ public sealed record FailedEntryInfo
         Others.Select(static other => other.Failed).OfType<FailedEntry>().Where(Entry.IsSameEntry).Prepend(Entry);
 
     /// <summary>The members that have applied this entry.</summary>
-    internal IEnumerable<MemberStatus> Holders => Others.Where(other => other.AppliedIndex >= Entry.Index);
+    internal IEnumerable<MemberStatus> AppliedBy => Others.Where(other => other.AppliedIndex >= Entry.Index);
 
     internal bool IsMajority(int count) => count > MemberCount / 2;
 }

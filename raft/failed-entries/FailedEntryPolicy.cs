@@ -9,80 +9,80 @@ namespace Sched.Raft;
 /// </summary>
 public static class FailedEntryPolicy
 {
-    private const long BrokenWithinMs = 10 * 60_000;
+    private const long RepeatWindowMs = 10 * 60_000;
 
-    public static FailedEntryDecision Decide(FailedEntryInfo facts)
+    public static FailedEntryDecision Decide(FailedEntryInfo info)
     {
-        var index = facts.Entry.Index;
-        if (facts.Holders.Where(static other => !other.IsStopped).MaxBy(static other => other.IsServing) is { } holder)
+        var index = info.Entry.Index;
+        if (info.AppliedBy.Where(static other => !other.IsStopped).MaxBy(static other => other.IsServing) is { } holder)
         {
             var step = holder.IsServing ? TakeCheckpoint : LetLead;
             return new(step, $"Node {holder.Name} has applied entry {index}.", holder.Name);
         }
 
-        if (RunsFixedBuild(facts))
+        if (RunsFixedBuild(info))
         {
-            return new(TryAgain, $"Build {facts.Own.Build} has not failed on entry {index}.");
+            return new(TryAgain, $"Build {info.Own.Build} has not failed on entry {index}.");
         }
 
-        if ((WhyStateIsBroken(facts) ?? WhyMayBeAcknowledged(facts)) is { } reason)
+        if ((WhyStateIsBroken(info) ?? WhyMayBeAcknowledged(info)) is { } reason)
         {
             // Retry once after the first failure, in case the cause was in-memory corruption that the restart fixed.
-            return new(facts.Entry.Failures == 1 ? TryAgain : StayReadOnly, reason);
+            return new(info.Entry.Failures == 1 ? TryAgain : StayReadOnly, reason);
         }
 
-        var failures = facts.Failures.Count();
-        return facts.IsMajority(failures) && IsUnacknowledged(facts)
+        var failures = info.Failures.Count();
+        return info.IsMajority(failures) && IsUnacknowledged(info)
             ? new(SkipEntry, $"A majority of nodes failed on entry {index}, and no client received a response.")
-            : new(Wait, $"{failures} of {facts.MemberCount} nodes have failed on entry {index}; waiting for the rest.");
+            : new(Wait, $"{failures} of {info.MemberCount} nodes have failed on entry {index}; waiting for the rest.");
     }
 
-    private static bool RunsFixedBuild(FailedEntryInfo facts) =>
-        facts.Own.Build != facts.Entry.Build
-        && facts.IsMajority(facts.Others.Count + 1)
-        && facts.Others.All(other => other.Build == facts.Own.Build);
+    private static bool RunsFixedBuild(FailedEntryInfo info) =>
+        info.Own.Build != info.Entry.Build
+        && info.IsMajority(info.Others.Count + 1)
+        && info.Others.All(other => other.Build == info.Own.Build);
 
-    private static string? WhyStateIsBroken(FailedEntryInfo facts)
+    private static string? WhyStateIsBroken(FailedEntryInfo info)
     {
-        var entry = facts.Entry;
+        var entry = info.Entry;
         if (entry.IsOwnCommand)
         {
             return $"Entry {entry.Index} failed in the internal command {entry.Command}: the state is corrupt.";
         }
 
-        var sinceLastMs = entry.AtMs - facts.LastSkipped?.AtMs;
-        return sinceLastMs < BrokenWithinMs && !IsAfterSkipped(facts)
+        var sinceLastMs = entry.AtMs - info.LastSkipped?.AtMs;
+        return sinceLastMs < RepeatWindowMs && !IsAfterSkipped(info)
             ? $"Entry {entry.Index} is the second to fail within ten minutes: the state is corrupt."
             : null;
     }
 
-    private static string? WhyMayBeAcknowledged(FailedEntryInfo facts)
+    private static string? WhyMayBeAcknowledged(FailedEntryInfo info)
     {
-        var index = facts.Entry.Index;
-        if (facts.HasLaterCommand)
+        var index = info.Entry.Index;
+        if (info.HasLaterCommand)
         {
             return $"Entry {index} may have been acknowledged: a later leader has applied it.";
         }
 
-        var failures = facts.Failures.Count();
-        if (failures + facts.Holders.Count() < facts.MemberCount)
+        var failures = info.Failures.Count();
+        if (failures + info.AppliedBy.Count() < info.MemberCount)
         {
             return null;
         }
 
-        return !facts.IsMajority(failures) ? $"Entry {index} fails on only {failures} of {facts.MemberCount} nodes."
-            : IsUnacknowledged(facts) ? null
+        return !info.IsMajority(failures) ? $"Entry {index} fails on only {failures} of {info.MemberCount} nodes."
+            : IsUnacknowledged(info) ? null
             : $"Entry {index} may have been acknowledged: the node that proposed it did not record that it failed.";
     }
 
-    private static bool IsUnacknowledged(FailedEntryInfo facts) =>
-        facts.Failures.Any(static failure => failure.IsUnacknowledged) || IsAfterSkipped(facts);
+    private static bool IsUnacknowledged(FailedEntryInfo info) =>
+        info.Failures.Any(static failure => failure.IsUnacknowledged) || IsAfterSkipped(info);
 
     // True if the failed entry follows a skipped entry from the same leader. That leader stopped applying at the
     // skipped entry, so it cannot have acknowledged the failed entry to a client.
-    private static bool IsAfterSkipped(FailedEntryInfo facts) =>
-        facts.LastSkipped is { } gone
-        && gone.Term == facts.Entry.Term
-        && gone.Index < facts.Entry.Index
-        && facts.Entry.Index < gone.RecordIndex;
+    private static bool IsAfterSkipped(FailedEntryInfo info) =>
+        info.LastSkipped is { } skipped
+        && skipped.Term == info.Entry.Term
+        && skipped.Index < info.Entry.Index
+        && info.Entry.Index < skipped.RecordIndex;
 }

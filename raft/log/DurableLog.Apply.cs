@@ -5,7 +5,7 @@ internal abstract partial class DurableLog
 {
     // The maximum number of entries applied inline on the thread that handles a peer's response. Applying more would
     // delay the next request to that peer.
-    private const int AppliedHereMax = 4;
+    private const int InlineAppliesMax = 4;
 
     // Held while entries are applied and while a checkpoint is installed.
     private readonly SemaphoreSlim _applying = new(1, 1);
@@ -31,10 +31,10 @@ internal abstract partial class DurableLog
         {
             var (commit, applied) = (LastCommittedEntryIndex, LastAppliedIndex);
             var stop = _machine.StopsBefore;
-            foreach (var gone in _entries.Skips)
+            foreach (var skip in _entries.Skips)
             {
-                stop = gone.RecordIndex > commit && gone.Index > applied ? Math.Min(stop, gone.Index)
-                    : gone.RecordIndex <= commit && gone.Index == stop ? long.MaxValue
+                stop = skip.RecordIndex > commit && skip.Index > applied ? Math.Min(stop, skip.Index)
+                    : skip.RecordIndex <= commit && skip.Index == stop ? long.MaxValue
                     : stop;
             }
 
@@ -52,7 +52,7 @@ internal abstract partial class DurableLog
     }
 
     /// <summary>Checks again whether the next entry can be applied.</summary>
-    public void GoOn() => StartApplying(isQueued: true);
+    public void ResumeApplying() => StartApplying(isQueued: true);
 
     /// <summary>
     /// True if a command or membership entry follows the given entry, with a term change or a skip record in between.
@@ -83,7 +83,7 @@ internal abstract partial class DurableLog
 
             if (_failure is not null)
             {
-                return ValueTask.FromException(StoppedBy(_failure));
+                return ValueTask.FromException(StoppedException(_failure));
             }
 
             // Running the continuation inline on the apply thread is fine, because it only forwards the result.
@@ -94,7 +94,7 @@ internal abstract partial class DurableLog
         return new ValueTask(token.CanBeCanceled ? waiter.Task.WaitAsync(token) : waiter.Task);
     }
 
-    private static InvalidOperationException StoppedBy(Exception failure) =>
+    private static InvalidOperationException StoppedException(Exception failure) =>
         new("The log has stopped applying entries.", failure);
 
     private void StartApplying(bool isQueued)
@@ -121,7 +121,7 @@ internal abstract partial class DurableLog
         {
             do
             {
-                CompareWithLeaveOuts();
+                CheckSkipRecords();
                 while (HasNext)
                 {
                     await ApplyAsync(_entries.Read(LastAppliedIndex + 1)).ConfigureAwait(false);
@@ -162,11 +162,11 @@ internal abstract partial class DurableLog
 
     // Verifies that this node has not applied an entry that the cluster skipped. Runs when a skip record is committed
     // rather than applied, because this node may stall before reaching the record.
-    private void CompareWithLeaveOuts()
+    private void CheckSkipRecords()
     {
         foreach (var record in _entries.Skips.Where(record => record.RecordIndex <= LastCommittedEntryIndex))
         {
-            _machine.MustLack(record);
+            _machine.ThrowIfApplied(record);
         }
     }
 
@@ -211,7 +211,7 @@ internal abstract partial class DurableLog
         Failed?.Invoke(failure);
         foreach (var waiter in waiters)
         {
-            waiter.TrySetException(StoppedBy(failure));
+            waiter.TrySetException(StoppedException(failure));
         }
     }
 }

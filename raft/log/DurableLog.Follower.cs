@@ -8,30 +8,30 @@ namespace Sched.Raft;
 internal abstract partial class DurableLog
 {
     // An upper bound on the index of the last member list in the log.
-    private long _lastList;
+    private long _lastMembersIndex;
 
     // A received message that contains a member list, buffered until the message's commit index is known.
-    private IReadOnlyList<LogEntry>? _heldList;
+    private IReadOnlyList<LogEntry>? _pendingMembers;
 
     // True from the first message from a leader until this node becomes leader.
     private volatile bool _isFollowing;
 
-    private int _isWithdrawn;
+    private int _areAcksSuspended;
 
     /// <summary>
     /// Stops acknowledging entries if the other nodes already have this node's log. Returns whether it stopped.
     /// </summary>
-    public bool TryWithdraw(Func<long, bool> isSavedByOthers)
+    public bool TrySuspendAcks(Func<long, bool> isSavedByOthers)
     {
         // Set the flag before the check. Otherwise more entries could be acknowledged in between.
-        Interlocked.Exchange(ref _isWithdrawn, 1);
-        var isWithdrawn = isSavedByOthers(LastEntryIndex);
-        Volatile.Write(ref _isWithdrawn, isWithdrawn ? 1 : 0);
-        return isWithdrawn;
+        Interlocked.Exchange(ref _areAcksSuspended, 1);
+        var isSuspended = isSavedByOthers(LastEntryIndex);
+        Volatile.Write(ref _areAcksSuspended, isSuspended ? 1 : 0);
+        return isSuspended;
     }
 
-    /// <summary>Undoes TryWithdraw, so that this node acknowledges entries again.</summary>
-    public void Return() => Volatile.Write(ref _isWithdrawn, 0);
+    /// <summary>Undoes TrySuspendAcks, so that this node acknowledges entries again.</summary>
+    public void ResumeAcks() => Volatile.Write(ref _areAcksSuspended, 0);
 
     // The library streams entries as they arrive. Read and validate the whole message before changing the log, and
     // respond only once the entries are on disk.
@@ -40,7 +40,7 @@ internal abstract partial class DurableLog
         CancellationToken token = default)
         where TEntry : IRaftLogEntry
     {
-        (_isFollowing, _heldList) = (true, null);
+        (_isFollowing, _pendingMembers) = (true, null);
         if (entries.RemainingCount > 0)
         {
             var block = await ReceivedBlock.ReadAsync(entries, startIndex, Term, _applier, token).ConfigureAwait(false);
@@ -48,23 +48,23 @@ internal abstract partial class DurableLog
             {
                 // Hold the entries until CommitAsync, which the library calls next, because storing a member list
                 // requires the leader's commit index.
-                _heldList = block;
+                _pendingMembers = block;
                 return;
             }
 
             StoreOrFail(block);
         }
 
-        Confirm();
+        FlushBeforeAck();
     }
 
-    private void Confirm()
+    private void FlushBeforeAck()
     {
         // Flush even without new entries. The response asserts that everything up to here is on disk, including entries
         // that this node appended as leader.
         Flush();
 
-        if (Volatile.Read(ref _isWithdrawn) != 0)
+        if (Volatile.Read(ref _areAcksSuspended) != 0)
         {
             throw new IOException("This node is deleting its log to free space for a checkpoint.");
         }
@@ -107,7 +107,7 @@ internal abstract partial class DurableLog
         try
         {
             await _machine.InstallAsync(offer, checkpoint.Index, token).ConfigureAwait(false);
-            TakeSnapshot(checkpoint.Index, checkpoint.Term);
+            ResetToSnapshot(checkpoint.Index, checkpoint.Term);
         }
         finally
         {
@@ -125,7 +125,7 @@ internal abstract partial class DurableLog
         var before = LastCommittedEntryIndex;
         if (_isFollowing)
         {
-            await StoreListAsync(endIndex, token).ConfigureAwait(false);
+            await StoreMembersAsync(endIndex, token).ConfigureAwait(false);
             CommitAsFollower(endIndex);
         }
 
@@ -143,28 +143,28 @@ internal abstract partial class DurableLog
     // Applies the previous member list, then stores the buffered one. Elections use the applied list, so it must be at
     // most one version behind the log, or the quorums might not overlap. The previous list is always committed by now,
     // because a leader makes only one change at a time.
-    private async ValueTask StoreListAsync(long endIndex, CancellationToken token)
+    private async ValueTask StoreMembersAsync(long endIndex, CancellationToken token)
     {
-        if (_heldList is not { } block)
+        if (_pendingMembers is not { } block)
         {
             return;
         }
 
-        _heldList = null;
+        _pendingMembers = null;
         CommitAsFollower(Math.Min(endIndex, block[0].Index - 1));
-        if (_lastList > LastAppliedIndex)
+        if (_lastMembersIndex > LastAppliedIndex)
         {
-            await WaitForApplyAsync(Math.Min(_lastList, LastCommittedEntryIndex), token).ConfigureAwait(false);
+            await WaitForApplyAsync(Math.Min(_lastMembersIndex, LastCommittedEntryIndex), token).ConfigureAwait(false);
         }
 
         StoreOrFail(block);
-        _lastList = Math.Max(_lastList, block[^1].Index);
-        Confirm();
+        _lastMembersIndex = Math.Max(_lastMembersIndex, block[^1].Index);
+        FlushBeforeAck();
     }
 
     // Updates the log after a snapshot is installed. Entries after the snapshot are kept only if the log contains the
     // snapshot's last entry, because otherwise they come from a deposed leader.
-    private void TakeSnapshot(long index, long term)
+    private void ResetToSnapshot(long index, long term)
     {
         if (_entries.TermAt(index) == term)
         {

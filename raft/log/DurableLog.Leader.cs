@@ -10,7 +10,7 @@ namespace Sched.Raft;
 internal abstract partial class DurableLog
 {
     private const int SentEntriesMax = 4095;
-    private const int HintsPerTerm = 16;
+    private const int ResendsPerTerm = 16;
 
     private readonly MemberProgress _progress = new();
     private readonly SnapshotOffers _offers;
@@ -25,20 +25,20 @@ internal abstract partial class DurableLog
     // The index of the first entry of this leader's term.
     private long _termStart;
 
-    // The last term for which Won was raised. An election win is detected from the Raft library's no-op entry, but the
-    // library can append more no-ops later in the term, and those must not raise Won again.
+    // The last term for which ElectionWon was raised. A win is detected from the Raft library's no-op entry, but the
+    // library can append more no-ops later in the term, and those must not raise the event again.
     private long _wonTerm = -1;
-    private int _hintsLeft;
+    private int _resendsLeft;
 
     /// <summary>Raised when this node wins an election, with the term and the index of its first entry.</summary>
-    public event Action<long, long>? Won;
+    public event Action<long, long>? ElectionWon;
 
     /// <summary>
     /// Raised when a peer rejects entries because it is behind, so that the leader can resend immediately instead of at
     /// the next heartbeat. This is common at the start of a term, when the library assumes that all peers are up to
     /// date. Raised at most a few times per term.
     /// </summary>
-    public event Action? Behind;
+    public event Action? PeerBehind;
 
     /// <summary>The term in which this node was elected; -1 once it has seen a higher term.</summary>
     public long LeaderTerm => Volatile.Read(ref _leaderTerm);
@@ -50,9 +50,9 @@ internal abstract partial class DurableLog
     public long StoredBy(EndPoint member) => _progress.StoredBy(member);
 
     /// <summary>Resets each peer's match index. Call this after a membership change.</summary>
-    public void ForgetMatches()
+    public void ResetMatchIndexes()
     {
-        _progress.Forget();
+        _progress.Reset();
 
         // Wake the flusher to restore the leader's own match index, which was reset too.
         _appended.Set();
@@ -86,11 +86,11 @@ internal abstract partial class DurableLog
                 return index;
             }
 
-            Lead(_term, index);
+            BecomeLeader(_term, index);
         }
 
         _appended.Set();
-        Won?.Invoke(entry.Term, index);
+        ElectionWon?.Invoke(entry.Term, index);
         if (_hooks.Elected is { } hook)
         {
             await hook(index).ConfigureAwait(false);
@@ -100,17 +100,17 @@ internal abstract partial class DurableLog
     }
 
     /// <summary>Makes the sole member of a cluster the leader in its current term, without an election.</summary>
-    public void AssumeAlone()
+    public void BecomeSoleLeader()
     {
         long term;
         lock (_termLock)
         {
             term = _term;
-            Lead(term, termStart: 0);
+            BecomeLeader(term, termStart: 0);
         }
 
         _appended.Set();
-        Won?.Invoke(term, LastEntryIndex);
+        ElectionWon?.Invoke(term, LastEntryIndex);
     }
 
     private long Append<TEntry>(TEntry entry, bool isTermStart, ReadOnlySpan<byte> bytes)
@@ -118,20 +118,20 @@ internal abstract partial class DurableLog
     {
         if (entry is IInputLogEntry { Context: LogProposal proposal })
         {
-            proposal.Appending();
+            proposal.MarkAppended();
             _proposals[_entries.Last.Index + 1] = proposal;
         }
 
         var kind = isTermStart ? RecordKind.TermStart : SkipEntryRecord.KindOf(entry.IsConfiguration, bytes);
         var index = _entries.Append(kind, entry.Term, bytes);
-        _lastList = kind == RecordKind.Members ? index : _lastList;
+        _lastMembersIndex = kind == RecordKind.Members ? index : _lastMembersIndex;
         return index;
     }
 
-    private void Lead(long term, long termStart)
+    private void BecomeLeader(long term, long termStart)
     {
         _progress.Begin(term);
-        Volatile.Write(ref _hintsLeft, HintsPerTerm);
+        Volatile.Write(ref _resendsLeft, ResendsPerTerm);
         _termStart = termStart;
         _isFollowing = false;
         _wonTerm = term;
@@ -153,7 +153,7 @@ internal abstract partial class DurableLog
 
                 var term = LeaderTerm;
                 Flush();
-                _progress.Note(_self, term, _entries.FlushedIndex, long.MaxValue);
+                _progress.Record(_self, term, _entries.FlushedIndex, long.MaxValue);
                 CommitAsLeader(isApplyQueued: true);
             }
         }
@@ -178,7 +178,7 @@ internal abstract partial class DurableLog
             }
         }
 
-        StartApplying(isApplyQueued || LastCommittedEntryIndex - LastAppliedIndex > AppliedHereMax);
+        StartApplying(isApplyQueued || LastCommittedEntryIndex - LastAppliedIndex > InlineAppliesMax);
     }
 
     private async ValueTask<Result<ReplicationStatus>> ReplicateAsync(
@@ -192,45 +192,45 @@ internal abstract partial class DurableLog
 
         var term = LeaderTerm;
         var sentAt = _time.GetTimestamp();
-        var answer = first <= last && first <= _entries.Base.Index
+        var response = first <= last && first <= _entries.Base.Index
             ? await OfferAsync(peer, term, token).ConfigureAwait(false)
             : await SendAsync(peer, first, last, token).ConfigureAwait(false);
-        if (IsLeap(answer.Term))
+        if (IsImplausible(response.Term))
         {
-            throw new MemberUnavailableException(null!, LeapText(answer.Term));
+            throw new MemberUnavailableException(null!, ImplausibleTermMessage(response.Term));
         }
 
-        if (answer.Value.Result is HeartbeatResult.Replicated or HeartbeatResult.ReplicatedWithLeaderTerm)
+        if (response.Value.Result is HeartbeatResult.Replicated or HeartbeatResult.ReplicatedWithLeaderTerm)
         {
-            _progress.Note(DotNextAdapter.AddressOf(peer), term, answer.Value.LastIndex, sentAt);
+            _progress.Record(DotNextAdapter.AddressOf(peer), term, response.Value.LastIndex, sentAt);
             CommitAsLeader(isApplyQueued: false);
         }
-        else if (answer.Value.Result == HeartbeatResult.Rejected && Interlocked.Decrement(ref _hintsLeft) >= 0)
+        else if (response.Value.Result == HeartbeatResult.Rejected && Interlocked.Decrement(ref _resendsLeft) >= 0)
         {
-            Behind?.Invoke();
+            PeerBehind?.Invoke();
         }
 
-        return answer;
+        return response;
     }
 
     private async ValueTask<Result<ReplicationStatus>> SendAsync(
         ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> peer, long first, long last,
         CancellationToken token)
     {
-        var entries = ReadOrFail(first, last, _sizes.Of(peer));
+        var entries = ReadOrFail(first, last, _sizes.Get(peer));
         var sent = Array.ConvertAll(entries, static entry => new RaftLogEntryAdapter(entry));
         var sentAt = _time.GetTimestamp();
         try
         {
-            var answer = await peer.ReadAsync<RaftLogEntryAdapter, RaftLogEntryAdapter[]>(sent, null, token)
+            var response = await peer.ReadAsync<RaftLogEntryAdapter, RaftLogEntryAdapter[]>(sent, null, token)
                 .ConfigureAwait(false);
             var bytes = entries.Sum(static entry => (long)LogRecord.SizeOf(entry.Bytes.Length));
             _sizes.RecordResponse(peer, bytes, _time.GetElapsedTime(sentAt));
-            return answer;
+            return response;
         }
         catch (Exception)
         {
-            _sizes.Failed(peer, _time.GetElapsedTime(sentAt));
+            _sizes.RecordFailure(peer, _time.GetElapsedTime(sentAt));
             throw;
         }
     }
@@ -253,18 +253,18 @@ internal abstract partial class DurableLog
     private async ValueTask<Result<ReplicationStatus>> OfferAsync(
         ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> peer, long term, CancellationToken token)
     {
-        if (_machine.Snapshot is not { } snapshot || !_offers.MayOffer(peer))
+        if (_machine.Snapshot is not { } snapshot || !_offers.TryRecordOffer(peer))
         {
             throw new MemberUnavailableException(null!);
         }
 
-        var answer = await peer.ReadAsync<CheckpointSnapshot, CheckpointSnapshot[]>([snapshot], snapshot.Index, token)
+        var response = await peer.ReadAsync<CheckpointSnapshot, CheckpointSnapshot[]>([snapshot], snapshot.Index, token)
             .ConfigureAwait(false);
 
         // Treat a rejection in the current term as success, or the library would offer the same snapshot forever. Such
         // a rejection means that the member already installed the snapshot but was killed before responding.
-        return answer.Value.Result == HeartbeatResult.Rejected && term >= 0 && answer.Term == term
-            ? answer with { Value = new() { Result = HeartbeatResult.Replicated, LastIndex = snapshot.Index } }
-            : answer;
+        return response.Value.Result == HeartbeatResult.Rejected && term >= 0 && response.Term == term
+            ? response with { Value = new() { Result = HeartbeatResult.Replicated, LastIndex = snapshot.Index } }
+            : response;
     }
 }

@@ -11,7 +11,7 @@ internal abstract partial class DurableLog
     /// The maximum plausible term increase. Each election raises the term by one, so a larger jump means corruption or
     /// a forged message. Such jumps are rejected because a term near long.MaxValue would prevent all further elections.
     /// </summary>
-    public const long TermLeapMax = 1_000_000;
+    public const long TermJumpMax = 1_000_000;
 
     // Serializes changes to the term and vote, including the disk write. Acquire before _termLock.
     private readonly Lock _votingLock = new();
@@ -34,9 +34,9 @@ internal abstract partial class DurableLog
     public virtual async ValueTask UpdateTermAsync(long term, bool resetLastVote, CancellationToken token = default)
     {
         // The exception makes the library reject the message that contained the term.
-        if (IsLeap(term))
+        if (IsImplausible(term))
         {
-            throw new InvalidDataException(LeapText(term));
+            throw new InvalidDataException(ImplausibleTermMessage(term));
         }
 
         var wasLeader = LeaderTerm >= 0;
@@ -61,9 +61,9 @@ internal abstract partial class DurableLog
         return ValueTask.CompletedTask;
     }
 
-    private bool IsLeap(long term) => term - Term > TermLeapMax;
+    private bool IsImplausible(long term) => term - Term > TermJumpMax;
 
-    private string LeapText(long term) =>
+    private string ImplausibleTermMessage(long term) =>
         $"Another node reported an implausible term {term}; this node is at term {Term}.";
 
     private void Store(long term, ClusterMemberId? vote)

@@ -12,7 +12,7 @@ namespace Sched.Raft;
 /// </summary>
 internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncDisposable
 {
-    private static readonly TimeSpan MarkPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan MarkerDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly EntryLog _entries;
     private readonly VoteFile _votes;
@@ -21,8 +21,8 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
     private readonly TimeProvider _time;
     private readonly LogHooks _hooks;
     private readonly EndPoint _self;
-    private readonly ITimer _markTimer;
-    private int _isMarkPlanned;
+    private readonly ITimer _markerTimer;
+    private int _isMarkerScheduled;
     private volatile bool _isStopping;
 
     /// <param name="dataDirectory">The node's directory.</param>
@@ -36,8 +36,8 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
     {
         (_entries, _votes) = LogRecovery.Open(dataDirectory, checkpoints, node);
         LogRecovery.CheckTerm(_entries, _votes);
-        _entries.FileBegun += _votes.WriteFilesEnd;
-        _entries.Secure();
+        _entries.FileCreated += _votes.WriteFilesEnd;
+        _entries.SyncRecovered();
         if (!checkpoints.Previous.IsNone)
         {
             RemoveThrough(checkpoints.Previous);
@@ -50,10 +50,10 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         _self = node.Self;
         _term = _votes.Term;
         _appliedIndex = checkpoints.Previous.Index;
-        _lastList = _entries.Last.Index;
+        _lastMembersIndex = _entries.Last.Index;
         _offers = new SnapshotOffers(_time);
-        _sizes = new BlockSizes(node.RequestLimit);
-        _markTimer = _time.CreateTimer(_ => Mark(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _sizes = new BlockSizes(node.RequestTimeout);
+        _markerTimer = _time.CreateTimer(_ => Mark(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _flusher = new Thread(FlushAsLeader) { IsBackground = true, Name = "log" };
         _flusher.Start();
     }
@@ -88,7 +88,7 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         try
         {
             _entries.Flush();
-            PlanMark();
+            ScheduleMarker();
         }
         catch (Exception e)
         {
@@ -112,8 +112,8 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
     {
         if (reader is ILogEntryConsumer<IRaftLogEntry, Result<ReplicationStatus>> peer)
         {
-            var answer = await ReplicateAsync(peer, startIndex, endIndex, token).ConfigureAwait(false);
-            return (TResult)(object)answer;
+            var response = await ReplicateAsync(peer, startIndex, endIndex, token).ConfigureAwait(false);
+            return (TResult)(object)response;
         }
 
         var head = new LogEntry(RecordKind.Commands, startIndex, TermAt(startIndex), default);
@@ -127,7 +127,7 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         _isStopping = true;
         _appended.Set();
         _flusher.Join();
-        await _markTimer.DisposeAsync().ConfigureAwait(false);
+        await _markerTimer.DisposeAsync().ConfigureAwait(false);
         await _applying.WaitAsync().ConfigureAwait(false);
         CloseFiles();
         _appended.Dispose();
@@ -151,22 +151,22 @@ internal abstract partial class DurableLog : IAuditTrail<IRaftLogEntry>, IAsyncD
         _votes.Dispose();
     }
 
-    private void PlanMark()
+    private void ScheduleMarker()
     {
-        if (Interlocked.Exchange(ref _isMarkPlanned, 1) == 0)
+        if (Interlocked.Exchange(ref _isMarkerScheduled, 1) == 0)
         {
-            _markTimer.Change(MarkPause, Timeout.InfiniteTimeSpan);
+            _markerTimer.Change(MarkerDelay, Timeout.InfiniteTimeSpan);
         }
     }
 
     private void Mark()
     {
-        Interlocked.Exchange(ref _isMarkPlanned, 0);
+        Interlocked.Exchange(ref _isMarkerScheduled, 0);
         try
         {
             if (!_isStopping && _entries.Mark())
             {
-                PlanMark();
+                ScheduleMarker();
             }
         }
         catch (Exception e)

@@ -31,10 +31,10 @@ internal sealed class EntryLog : IDisposable
     }
 
     /// <summary>Raised when a new file is started, with <see cref="FilesEnd"/>.</summary>
-    public event Action<long>? FileBegun
+    public event Action<long>? FileCreated
     {
-        add => _files.FileBegun += value;
-        remove => _files.FileBegun -= value;
+        add => _files.FileCreated += value;
+        remove => _files.FileCreated -= value;
     }
 
     /// <summary>The index and term of the entry just before the first retained entry.</summary>
@@ -96,10 +96,10 @@ internal sealed class EntryLog : IDisposable
     /// <summary>
     /// Ensures that entries written by an earlier process are on disk. Call this before acknowledging them.
     /// </summary>
-    public void Secure()
+    public void SyncRecovered()
     {
         var (last, _) = Last;
-        _files.Secure();
+        _files.SyncRecovered();
         Volatile.Write(ref _flushedIndex, last);
     }
 
@@ -142,8 +142,8 @@ internal sealed class EntryLog : IDisposable
                         + $"{_table[index].Term}.");
                 }
 
-                _table.CutBehind(index - 1);
-                KeepLeaveOuts(0, index - 1);
+                _table.TruncateAfter(index - 1);
+                RetainSkips(0, index - 1);
                 Volatile.Write(ref _flushedIndex, Math.Min(_flushedIndex, index - 1));
                 Add(kind, index, term, bytes.Span);
             }
@@ -196,13 +196,13 @@ internal sealed class EntryLog : IDisposable
     }
 
     /// <summary>Finds the first entry after an index whose kind and term match. Returns 0 when there is none.</summary>
-    public long FindAfter(long index, Func<RecordKind, long, bool> isSuch)
+    public long FindAfter(long index, Func<RecordKind, long, bool> matches)
     {
         lock (_lock)
         {
             for (index = Math.Max(index, _table.Base) + 1; index <= _table.Last; index++)
             {
-                if (isSuch(_table[index].Kind, _table[index].Term))
+                if (matches(_table[index].Kind, _table[index].Term))
                 {
                     return index;
                 }
@@ -283,7 +283,7 @@ internal sealed class EntryLog : IDisposable
             if (index >= _table.Base)
             {
                 _table.RemoveThrough(index, term);
-                KeepLeaveOuts(index + 1, long.MaxValue);
+                RetainSkips(index + 1, long.MaxValue);
             }
 
             Volatile.Write(ref _commitIndex, Math.Max(_commitIndex, index));
@@ -323,7 +323,7 @@ internal sealed class EntryLog : IDisposable
             Length = entry.Length,
             Kind = kind,
         });
-        _table.Shrink(_files.Flushed);
+        _table.Evict(_files.Flushed);
         if (kind == RecordKind.SkipEntry)
         {
             _skips = [.. _skips, SkipEntryRecord.DecodeEntry(index, entry)];
@@ -354,11 +354,11 @@ internal sealed class EntryLog : IDisposable
         }
     }
 
-    private void KeepLeaveOuts(long first, long last)
+    private void RetainSkips(long first, long last)
     {
         if (_skips.Length > 0)
         {
-            _skips = [.. _skips.Where(gone => gone.RecordIndex >= first && gone.RecordIndex <= last)];
+            _skips = [.. _skips.Where(skip => skip.RecordIndex >= first && skip.RecordIndex <= last)];
         }
     }
 
@@ -380,7 +380,7 @@ internal sealed class EntryLog : IDisposable
             _table.Restart(record.Index - 1, 0);
         }
 
-        _table.CutBehind(record.Index - 1);
+        _table.TruncateAfter(record.Index - 1);
         Invariant.Holds(_table.Last == record.Index - 1);
         _table.Add(new EntrySlot
         {

@@ -52,7 +52,7 @@ internal sealed class EntryTable(long bytesMax)
     }
 
     /// <summary>Removes the entries after an index.</summary>
-    public void CutBehind(long index)
+    public void TruncateAfter(long index)
     {
         Invariant.Holds(index >= Base);
         for (; Last > index; Last--)
@@ -80,12 +80,12 @@ internal sealed class EntryTable(long bytesMax)
     /// <summary>Removes all entries. The log continues after the given index.</summary>
     public void Restart(long index, long term)
     {
-        CutBehind(Base);
+        TruncateAfter(Base);
         (Base, BaseTerm, Last, _firstInMemory) = (index, term, index, index + 1);
     }
 
     /// <summary>Evicts the oldest flushed entries from memory when over the limit.</summary>
-    public void Shrink(long flushed)
+    public void Evict(long flushed)
     {
         for (; _bytes > bytesMax && _firstInMemory <= Last; _firstInMemory++)
         {

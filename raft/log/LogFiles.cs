@@ -25,7 +25,7 @@ internal sealed class LogFiles : IDisposable
     private Exception? _failure;
 
     // The end of the records found at startup.
-    private readonly long _foundEnd;
+    private readonly long _recoveredEnd;
 
     private LogFiles(ILogDirectory directory, int fileBytes, OpenFile[] files, LogScan scan)
     {
@@ -33,12 +33,12 @@ internal sealed class LogFiles : IDisposable
         _fileBytes = fileBytes;
         _files = files;
         _flushed = scan.SyncedUpTo;
-        _foundEnd = scan.End;
+        _recoveredEnd = scan.End;
         End = scan.End;
     }
 
     /// <summary>Raised before a new file is written, with <see cref="FilesEnd"/>.</summary>
-    public event Action<long>? FileBegun;
+    public event Action<long>? FileCreated;
 
     /// <summary>The position after the last record.</summary>
     public long End { get; private set; }
@@ -46,13 +46,13 @@ internal sealed class LogFiles : IDisposable
     /// <summary>Everything before this position is on the disk.</summary>
     public long Flushed => Volatile.Read(ref _flushed);
 
-    /// <summary>Reads all records in order and passes each to <paramref name="found"/>.</summary>
+    /// <summary>Reads all records in order and passes each to <paramref name="onRecord"/>.</summary>
     /// <exception cref="InvalidDataException">A file is corrupt or missing.</exception>
-    public static LogFiles Open(ILogDirectory directory, int fileBytes, Action<long, LogRecord> found)
+    public static LogFiles Open(ILogDirectory directory, int fileBytes, Action<long, LogRecord> onRecord)
     {
         var files = directory.Names.Order(StringComparer.Ordinal)
             .Select(name => new OpenFile(OpenFile.StartOf(name), directory.Open(name))).ToArray();
-        return new LogFiles(directory, fileBytes, files, LogScan.Read(files, found));
+        return new LogFiles(directory, fileBytes, files, LogScan.Read(files, onRecord));
     }
 
     /// <summary>The log position at the end of the newest file's allocated space; 0 if there is no file.</summary>
@@ -62,14 +62,14 @@ internal sealed class LogFiles : IDisposable
     /// Rewrites and syncs the last records found at startup. Call this before acknowledging them, because they may be
     /// only in the page cache if the previous process exited before a successful flush.
     /// </summary>
-    public void Secure()
+    public void SyncRecovered()
     {
         lock (_flushLock)
         {
             if (_files is [.. var older, var last])
             {
-                _files = [.. older, Continue(last)];
-                Volatile.Write(ref _flushed, _foundEnd);
+                _files = [.. older, ReopenForAppend(last)];
+                Volatile.Write(ref _flushed, _recoveredEnd);
             }
         }
     }
@@ -186,12 +186,12 @@ internal sealed class LogFiles : IDisposable
 
     // Reopens the newest file for appending and zeroes any torn write after its last record. Creating a new file on
     // each startup could fill the disk of a node that restarts often.
-    private OpenFile Continue(OpenFile last)
+    private OpenFile ReopenForAppend(OpenFile last)
     {
         var from = Math.Max(Flushed, last.Start);
         var end = last.Start + last.File.Length;
         var bytes = new byte[end - from];
-        last.File.Read(bytes.AsSpan(0, (int)(_foundEnd - from)), from - last.Start);
+        last.File.Read(bytes.AsSpan(0, (int)(_recoveredEnd - from)), from - last.Start);
         last.File.Write([bytes], from - last.Start);
         last.File.Flush();
         return last with { WritableUntil = end };
@@ -241,7 +241,7 @@ internal sealed class LogFiles : IDisposable
         // The new file replaces any file with the same start position. Such a file was empty but too small for this
         // record.
         _files = [.. _files.Where(old => old.Start != position), file];
-        FileBegun?.Invoke(FilesEnd);
+        FileCreated?.Invoke(FilesEnd);
         return file;
     }
 }

@@ -8,7 +8,7 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class LogProposal(long term, object context)
 {
-    private volatile object? _fate;
+    private volatile object? _outcome;
     private volatile bool _isAppended;
 
     public long Term => term;
@@ -19,9 +19,9 @@ internal sealed class LogProposal(long term, object context)
     public bool IsAppended => _isAppended;
 
     /// <summary>The proposal's outcome; null until known.</summary>
-    public ProposalOutcome? Outcome => (ProposalOutcome?)_fate;
+    public ProposalOutcome? Outcome => (ProposalOutcome?)_outcome;
 
-    public void Appending() => _isAppended = true;
+    public void MarkAppended() => _isAppended = true;
 
-    public void End(ProposalOutcome outcome) => _fate = outcome;
+    public void Complete(ProposalOutcome outcome) => _outcome = outcome;
 }

@@ -11,7 +11,7 @@ internal static class LogRecovery
     public static string DirectoryIn(string dataDirectory) => Path.Combine(dataDirectory, "wal");
 
     /// <summary>Throws if an entry was ever written to the log. Call this if there is no member list.</summary>
-    public static void MustBeUnused(string dataDirectory)
+    public static void ThrowIfUsed(string dataDirectory)
     {
         if (MeasureBytes(dataDirectory) > 0)
         {
@@ -22,9 +22,9 @@ internal static class LogRecovery
     }
 
     /// <summary>Throws if the vote file is missing or corrupt.</summary>
-    public static void CheckVote(string dataDirectory) => new VoteFile(VoteIn(dataDirectory)).Dispose();
+    public static void CheckVote(string dataDirectory) => new VoteFile(VotePath(dataDirectory)).Dispose();
 
-    private static string VoteIn(string dataDirectory) => Path.Combine(dataDirectory, "vote");
+    private static string VotePath(string dataDirectory) => Path.Combine(dataDirectory, "vote");
 
     /// <summary>The size of the log's files on disk, in bytes.</summary>
     public static long MeasureBytes(string dataDirectory)
@@ -40,7 +40,7 @@ internal static class LogRecovery
     /// </summary>
     public static void Create(string dataDirectory)
     {
-        var vote = VoteIn(dataDirectory);
+        var vote = VotePath(dataDirectory);
         if (!File.Exists(vote))
         {
             Directory.CreateDirectory(DirectoryIn(dataDirectory));
@@ -55,8 +55,8 @@ internal static class LogRecovery
     public static void BeginAfter(string dataDirectory, CheckpointId checkpoint)
     {
         Directory.CreateDirectory(DirectoryIn(dataDirectory));
-        VoteFile.Create(VoteIn(dataDirectory));
-        using (var votes = new VoteFile(VoteIn(dataDirectory)))
+        VoteFile.Create(VotePath(dataDirectory));
+        using (var votes = new VoteFile(VotePath(dataDirectory)))
         {
             votes.Write(checkpoint.Term, vote: null);
         }
@@ -65,11 +65,11 @@ internal static class LogRecovery
     }
 
     /// <summary>Deletes the log but keeps the term and the vote.</summary>
-    public static void Forget(string dataDirectory)
+    public static void DeleteLog(string dataDirectory)
     {
-        using (var votes = new VoteFile(VoteIn(dataDirectory)))
+        using (var votes = new VoteFile(VotePath(dataDirectory)))
         {
-            votes.ForgetLog();
+            votes.ResetLogEnd();
         }
 
         DeleteFiles(dataDirectory);
@@ -94,7 +94,7 @@ internal static class LogRecovery
         string dataDirectory, CurrentCheckpoints checkpoints, RaftOptions node)
     {
         var directory = DirectoryIn(dataDirectory);
-        var votes = new VoteFile(VoteIn(dataDirectory));
+        var votes = new VoteFile(VotePath(dataDirectory));
         EntryLog? entries = null;
         try
         {
@@ -108,7 +108,7 @@ internal static class LogRecovery
                     + "file is missing or too short. Replace this node.");
             }
 
-            Meet(entries, checkpoints);
+            Reconcile(entries, checkpoints);
             return (entries, votes);
         }
         catch
@@ -120,9 +120,9 @@ internal static class LogRecovery
     }
 
     /// <summary>The difference between the node's term and the term of the last entry.</summary>
-    public static long TermLeap(EntryLog entries, VoteFile votes) => votes.Term - entries.Last.Term;
+    public static long TermJump(EntryLog entries, VoteFile votes) => votes.Term - entries.Last.Term;
 
-    private static void Meet(EntryLog entries, CurrentCheckpoints checkpoints)
+    private static void Reconcile(EntryLog entries, CurrentCheckpoints checkpoints)
     {
         var (latest, previous) = (checkpoints.Latest, checkpoints.Previous);
         if (entries.Base.Index > previous.Index)
@@ -155,7 +155,7 @@ internal static class LogRecovery
     /// </summary>
     public static void CheckTerm(EntryLog entries, VoteFile votes)
     {
-        if (TermLeap(entries, votes) > DurableLog.TermLeapMax)
+        if (TermJump(entries, votes) > DurableLog.TermJumpMax)
         {
             throw new InvalidDataException(
                 $"This node has term {votes.Term}, but the last entry of its log has term {entries.Last.Term}: "

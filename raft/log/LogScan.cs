@@ -10,8 +10,8 @@ namespace Sched.Raft;
 /// </param>
 internal readonly record struct LogScan(long End, long SyncedUpTo)
 {
-    /// <summary>Passes each record to <paramref name="found"/>.</summary>
-    public static LogScan Read(IReadOnlyList<OpenFile> files, Action<long, LogRecord> found)
+    /// <summary>Passes each record to <paramref name="onRecord"/>.</summary>
+    public static LogScan Read(IReadOnlyList<OpenFile> files, Action<long, LogRecord> onRecord)
     {
         var position = files.Count > 0 ? files[0].Start : 0;
         var syncedUpTo = position;
@@ -19,22 +19,22 @@ internal readonly record struct LogScan(long End, long SyncedUpTo)
         {
             if (files[i].Start != position)
             {
-                throw Damage(files[i], 0, $"earlier records are missing, starting at position {position}");
+                throw CorruptionError(files[i], 0, $"earlier records are missing, starting at position {position}");
             }
 
-            position = ReadFile(files[i], i + 1 < files.Count ? files[i + 1].Start : null, Take);
+            position = ReadFile(files[i], i + 1 < files.Count ? files[i + 1].Start : null, Visit);
         }
 
         return new LogScan(position, syncedUpTo);
 
-        void Take(long at, LogRecord record)
+        void Visit(long at, LogRecord record)
         {
             syncedUpTo = Math.Max(syncedUpTo, record.Flushed);
-            found(at, record);
+            onRecord(at, record);
         }
     }
 
-    private static long ReadFile(OpenFile file, long? nextStart, Action<long, LogRecord> found)
+    private static long ReadFile(OpenFile file, long? nextStart, Action<long, LogRecord> onRecord)
     {
         var bytes = new byte[file.File.Length];
         file.File.Read(bytes, 0);
@@ -47,13 +47,13 @@ internal readonly record struct LogScan(long End, long SyncedUpTo)
                 // Only the last file can be incomplete.
                 if (nextStart is not null || WasFlushed(rest, position))
                 {
-                    throw Damage(file, position, "the record at that offset is corrupt");
+                    throw CorruptionError(file, position, "the record at that offset is corrupt");
                 }
 
                 return position;
             }
 
-            found(position, record);
+            onRecord(position, record);
             position += record.Size;
         }
 
@@ -74,7 +74,7 @@ internal readonly record struct LogScan(long End, long SyncedUpTo)
         return false;
     }
 
-    private static InvalidDataException Damage(OpenFile file, long position, string what) => new(
-        $"The log file '{file.Path}' is corrupt at byte {Math.Max(position - file.Start, 0)}: {what}. "
+    private static InvalidDataException CorruptionError(OpenFile file, long position, string reason) => new(
+        $"The log file '{file.Path}' is corrupt at byte {Math.Max(position - file.Start, 0)}: {reason}. "
         + "Replace this node.");
 }

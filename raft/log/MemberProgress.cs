@@ -26,7 +26,7 @@ internal sealed class MemberProgress
     }
 
     /// <summary>Discards all responses after a membership change.</summary>
-    public void Forget()
+    public void Reset()
     {
         lock (_lock)
         {
@@ -41,7 +41,7 @@ internal sealed class MemberProgress
     /// The member's match index: the last entry that matches the leader's log and is on the member's disk.
     /// </param>
     /// <param name="sentAt">When the request was sent.</param>
-    public void Note(EndPoint member, long term, long storedIndex, long sentAt)
+    public void Record(EndPoint member, long term, long storedIndex, long sentAt)
     {
         lock (_lock)
         {
@@ -63,13 +63,13 @@ internal sealed class MemberProgress
 
     /// <summary>The highest index that a majority of the members has persisted; 0 if there is none.</summary>
     public long StoredByMajority(IReadOnlyCollection<EndPoint> members) =>
-        Math.Max(OfMajority(members, static response => response.StoredIndex), 0);
+        Math.Max(QuorumValue(members, static response => response.StoredIndex), 0);
 
     /// <summary>The send time of the last heartbeat that a majority acknowledged.</summary>
     public long LastQuorumContact(IReadOnlyCollection<EndPoint> members) =>
-        OfMajority(members, static response => response.SentAt);
+        QuorumValue(members, static response => response.SentAt);
 
-    private long OfMajority(IReadOnlyCollection<EndPoint> members, Func<AppendResponse, long> value)
+    private long QuorumValue(IReadOnlyCollection<EndPoint> members, Func<AppendResponse, long> value)
     {
         if (members.Count == 0)
         {

@@ -14,12 +14,12 @@ public static class OfflineLog
         using (entries)
         using (votes)
         {
-            if (LogRecovery.TermLeap(entries, votes) <= DurableLog.TermLeapMax)
+            if (LogRecovery.TermJump(entries, votes) <= DurableLog.TermJumpMax)
             {
                 return (votes.Term, false);
             }
 
-            votes.Write(entries.Last.Term + (DurableLog.TermLeapMax / 2), vote: null);
+            votes.Write(entries.Last.Term + (DurableLog.TermJumpMax / 2), vote: null);
             return (votes.Term, true);
         }
     }
@@ -51,7 +51,7 @@ public static class OfflineLog
     /// Cancels a pending deletion of this node's state, scheduled to make room for a checkpoint download. Use this if
     /// all other copies of the state have since been lost.
     /// </summary>
-    public static void Keep(string dataDirectory) => StateRemoval.Cancel(dataDirectory);
+    public static void CancelStateRemoval(string dataDirectory) => StateRemoval.Cancel(dataDirectory);
 
     private static (EntryLog Entries, VoteFile Votes) Open(RaftOptions options) => LogRecovery.Open(
         options.DataDirectory,

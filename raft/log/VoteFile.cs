@@ -14,7 +14,7 @@ namespace Sched.Raft;
 internal sealed class VoteFile : IDisposable
 {
     // The two copies are on different disk pages, so a torn write corrupts only one.
-    private const int PlaceBytes = 4096;
+    private const int CopyBytes = 4096;
     private const int VoteAt = 48;
 
     // Record layout, in bytes: hash 8 | sequence number 8 | term 8 | log end 8 | files end 8 | zeros 8 | has-vote flag
@@ -24,7 +24,7 @@ internal sealed class VoteFile : IDisposable
     private readonly Lock _lock = new();
     private readonly string _path;
     private readonly SafeFileHandle _handle;
-    private long _number;
+    private long _sequence;
     private bool _hasFailed;
 
     /// <exception cref="InvalidDataException">The file is missing, or both copies are corrupt.</exception>
@@ -45,7 +45,7 @@ internal sealed class VoteFile : IDisposable
     /// <summary>Creates the file of a node that has never voted.</summary>
     public static void Create(string path)
     {
-        var bytes = new byte[2 * PlaceBytes];
+        var bytes = new byte[2 * CopyBytes];
         BinaryPrimitives.WriteUInt64LittleEndian(bytes, HashOf(bytes));
         CheckedFile.Replace(path, bytes);
     }
@@ -95,7 +95,7 @@ internal sealed class VoteFile : IDisposable
     }
 
     /// <summary>Resets the stored end positions to mark the log as empty.</summary>
-    public void ForgetLog()
+    public void ResetLogEnd()
     {
         lock (_lock)
         {
@@ -114,12 +114,12 @@ internal sealed class VoteFile : IDisposable
         }
 
         _hasFailed = true;
-        _number++;
+        _sequence++;
         var record = new byte[RecordBytes];
         Encode(record);
-        for (var place = 0; place < 2; place++)
+        for (var copy = 0; copy < 2; copy++)
         {
-            RandomAccess.Write(_handle, record, place * PlaceBytes);
+            RandomAccess.Write(_handle, record, copy * CopyBytes);
             CheckedFile.Fdatasync(_handle, _path);
         }
 
@@ -128,7 +128,7 @@ internal sealed class VoteFile : IDisposable
 
     private void Encode(Span<byte> record)
     {
-        BinaryPrimitives.WriteInt64LittleEndian(record[8..], _number);
+        BinaryPrimitives.WriteInt64LittleEndian(record[8..], _sequence);
         BinaryPrimitives.WriteInt64LittleEndian(record[16..], Term);
         BinaryPrimitives.WriteInt64LittleEndian(record[24..], LogEnd);
         BinaryPrimitives.WriteInt64LittleEndian(record[32..], FilesEnd);
@@ -146,19 +146,19 @@ internal sealed class VoteFile : IDisposable
     private void Load()
     {
         var isFound = false;
-        for (var place = 0; place < 2; place++)
+        for (var copy = 0; copy < 2; copy++)
         {
             var record = new byte[RecordBytes];
-            RandomAccess.Read(_handle, record, place * PlaceBytes);
-            var number = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(8));
-            var isWhole = BinaryPrimitives.ReadUInt64LittleEndian(record) == HashOf(record);
-            if (!isWhole || (isFound && number < _number))
+            RandomAccess.Read(_handle, record, copy * CopyBytes);
+            var sequence = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(8));
+            var isValid = BinaryPrimitives.ReadUInt64LittleEndian(record) == HashOf(record);
+            if (!isValid || (isFound && sequence < _sequence))
             {
                 continue;
             }
 
             isFound = true;
-            _number = number;
+            _sequence = sequence;
             Term = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(16));
             LogEnd = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(24));
             FilesEnd = BinaryPrimitives.ReadInt64LittleEndian(record.AsSpan(32));

@@ -39,7 +39,7 @@ public sealed class ClusterMember(string name, string nodeId, IPEndPoint raft, I
     /// <summary>The synthetic address that identifies this node ID to the Raft library.</summary>
     internal static EndPoint AddressOf(string nodeId) => new DnsEndPoint(nodeId, port: 0);
 
-    internal bool IsAtPlaceOf(ClusterMember other) => Raft.Equals(other.Raft) && Peer.Equals(other.Peer);
+    internal bool HasSameAddresses(ClusterMember other) => Raft.Equals(other.Raft) && Peer.Equals(other.Peer);
 
     /// <summary>Formats the member as one line of the member list.</summary>
     internal string ToText() => $"{Raft} {Peer} {Name} {NodeId}";

@@ -86,13 +86,14 @@ internal sealed partial class MemberList : IClusterConfigurationStorage<EndPoint
     /// Stores a member list from the log or from an installed checkpoint, unless it is no newer than the current list,
     /// as happens during log replay. Members keep their last known addresses.
     /// </summary>
-    public ValueTask<bool> TakeAsync(MemberSet members, long version, CancellationToken token) => ChangeAsync(
-        old => version <= old.Version ? old : new Versioned(members.SeenAt(old.Members.Members), version), token);
+    public ValueTask<bool> AdoptAsync(MemberSet members, long version, CancellationToken token) => ChangeAsync(
+        old => version <= old.Version ? old : new Versioned(members.WithAddresses(old.Members.Members), version),
+        token);
 
     /// <summary>Records a member's new address. Its identity is unchanged.</summary>
-    public ValueTask<bool> MoveAsync(ClusterMember seen, CancellationToken token) => ChangeAsync(
-        old => old.Members.Find(seen.NodeId)?.IsAtPlaceOf(seen) != false
-            ? old : old with { Members = old.Members.SeenAt([seen]) },
+    public ValueTask<bool> UpdateAddressAsync(ClusterMember moved, CancellationToken token) => ChangeAsync(
+        old => old.Members.Find(moved.NodeId)?.HasSameAddresses(moved) != false
+            ? old : old with { Members = old.Members.WithAddresses([moved]) },
         token);
 
     public void Dispose() => _saving.Dispose();

@@ -17,25 +17,25 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
 
     // The maximum number of removed nodes to remember. Kept small because nodes exchange their member lists every two
     // seconds. A removed node that is no longer remembered still learns at startup that it is not a member.
-    private const int DismissedMax = 100;
-    private const char DismissedMark = '-';
+    private const int RemovedMax = 100;
+    private const char RemovedPrefix = '-';
 
     private readonly ImmutableHashSet<EndPoint> _members;
 
     // The removed nodes, oldest first, each as "ID NAME".
-    private readonly ImmutableArray<string> _dismissed;
+    private readonly ImmutableArray<string> _removed;
 
     public MemberSet(IEnumerable<ClusterMember> members)
         : this([.. members], [])
     {
     }
 
-    private MemberSet(ImmutableHashSet<EndPoint> members, ImmutableArray<string> dismissed)
+    private MemberSet(ImmutableHashSet<EndPoint> members, ImmutableArray<string> removed)
     {
-        (_members, _dismissed) = (members, dismissed);
+        (_members, _removed) = (members, removed);
         Members = [.. members.Cast<ClusterMember>().OrderBy(static member => member.Name, StringComparer.Ordinal)];
         Bytes = Encode(Members.Select(static member => member.ToText()).Concat(
-            dismissed.Select(static node => DismissedMark + node)));
+            removed.Select(static node => RemovedPrefix + node)));
     }
 
     /// <summary>The members, sorted by name.</summary>
@@ -65,11 +65,11 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
                 bytes = bytes[(1 + length)..];
             }
 
-            var dismissed = texts.Where(static text => text.StartsWith(DismissedMark)).ToArray();
+            var removed = texts.Where(static text => text.StartsWith(RemovedPrefix)).ToArray();
             return bytes.IsEmpty && count >= 0
                 ? new MemberSet(
-                    [.. texts.Except(dismissed).Select(ClusterMember.FromText)],
-                    [.. dismissed.Select(static text => text[1..])])
+                    [.. texts.Except(removed).Select(ClusterMember.FromText)],
+                    [.. removed.Select(static text => text[1..])])
                 : throw new InvalidDataException($"The list of {count} members has {bytes.Length} trailing bytes.");
         }
         catch (Exception e) when (e is ArgumentOutOfRangeException or IndexOutOfRangeException or FormatException)
@@ -83,30 +83,30 @@ internal sealed class MemberSet : IClusterConfiguration<EndPoint>
     /// <summary>
     /// True if the node with this ID was removed from the cluster. It must restart with an empty directory.
     /// </summary>
-    public bool IsDismissed(string nodeId) =>
-        _dismissed.Any(node => node.AsSpan(0, node.IndexOf(' ', StringComparison.Ordinal) is >= 0 and var end
+    public bool IsRemoved(string nodeId) =>
+        _removed.Any(node => node.AsSpan(0, node.IndexOf(' ', StringComparison.Ordinal) is >= 0 and var end
             ? end
             : node.Length).SequenceEqual(nodeId));
 
     /// <summary>True if a node of this name was removed, and no member has the name now.</summary>
-    public bool IsDismissedName(string name) =>
-        _dismissed.Any(node => node.EndsWith($" {name}", StringComparison.Ordinal))
+    public bool IsRemovedName(string name) =>
+        _removed.Any(node => node.EndsWith($" {name}", StringComparison.Ordinal))
         && Members.All(member => member.Name != name);
 
     /// <summary>Returns the same members with their addresses updated from the given list.</summary>
-    public MemberSet SeenAt(IEnumerable<ClusterMember> places)
+    public MemberSet WithAddresses(IEnumerable<ClusterMember> addresses)
     {
-        var seen = places.Where(_members.Contains).ToArray();
-        return new MemberSet(_members.Except(seen).Union(seen), _dismissed);
+        var updated = addresses.Where(_members.Contains).ToArray();
+        return new MemberSet(_members.Except(updated).Union(updated), _removed);
     }
 
     public IClusterConfiguration<EndPoint> Add(EndPoint address)
-        => _members.Contains(address) ? this : new MemberSet(_members.Add(address), _dismissed);
+        => _members.Contains(address) ? this : new MemberSet(_members.Add(address), _removed);
 
     public IClusterConfiguration<EndPoint> Remove(EndPoint address)
         => Members.FirstOrDefault(address.Equals) is not { } member ? this : new MemberSet(
             _members.Remove(address),
-            [.. _dismissed.Append($"{member.NodeId} {member.Name}").TakeLast(DismissedMax)]);
+            [.. _removed.Append($"{member.NodeId} {member.Name}").TakeLast(RemovedMax)]);
 
     bool IDataTransferObject.TryGetMemory(out ReadOnlyMemory<byte> memory)
     {

@@ -3,5 +3,5 @@ namespace Sched.Raft;
 /// <summary>The validity period of the first certificate to expire in a node's chain.</summary>
 /// <param name="From">The start of its validity.</param>
 /// <param name="At">Its expiry time.</param>
-/// <param name="IsOfAuthority">True if it is the CA certificate, rather than the node's own or an intermediate.</param>
-public readonly record struct CertificateExpiry(DateTimeOffset From, DateTimeOffset At, bool IsOfAuthority);
+/// <param name="IsAuthority">True if it is the CA certificate, rather than the node's own or an intermediate.</param>
+public readonly record struct CertificateExpiry(DateTimeOffset From, DateTimeOffset At, bool IsAuthority);

@@ -16,9 +16,9 @@ internal sealed class FrameReader
     /// </summary>
     public const int TailBytes = 64;
 
-    private const int BytesAtStart = 4 << 10;
+    private const int InitialBytes = 4 << 10;
 
-    private byte[] _bytes = new byte[BytesAtStart];
+    private byte[] _bytes = new byte[InitialBytes];
     private int _count;
 
     /// <summary>The longest message that is accepted. This is checked before memory is allocated.</summary>

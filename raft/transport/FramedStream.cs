@@ -2,8 +2,8 @@ namespace Sched.Raft;
 
 /// <summary>Sends and receives whole messages over a connection.</summary>
 /// <param name="stream">The connection. It is closed with this object.</param>
-/// <param name="restLimit">The timeout for receiving the rest of a message after its first bytes arrive.</param>
-internal sealed class FramedStream(Stream stream, TimeSpan restLimit) : IDisposable
+/// <param name="readTimeout">The timeout for receiving the rest of a message after its first bytes arrive.</param>
+internal sealed class FramedStream(Stream stream, TimeSpan readTimeout) : IDisposable
 {
     private volatile Stream _stream = stream;
     private volatile bool _isClosed;
@@ -61,13 +61,13 @@ internal sealed class FramedStream(Stream stream, TimeSpan restLimit) : IDisposa
     // request after the same timeout.
     private async ValueTask<Memory<byte>> ReceiveRestAsync(CancellationToken token)
     {
-        using var limited = CancellationTokenSource.CreateLinkedTokenSource(token);
-        limited.CancelAfter(restLimit);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(token);
+        deadline.CancelAfter(readTimeout);
         Memory<byte> message;
         int count;
         do
         {
-            count = await _stream.ReadAsync(_reader.Free, limited.Token).ConfigureAwait(false);
+            count = await _stream.ReadAsync(_reader.Free, deadline.Token).ConfigureAwait(false);
             if (count == 0)
             {
                 throw new InvalidDataException("The connection closed in the middle of a message.");

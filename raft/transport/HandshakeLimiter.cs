@@ -11,47 +11,47 @@ public sealed class HandshakeLimiter
     /// <summary>The handshake timeout.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
 
-    private const int Max = 64;
+    private const int SlotsMax = 64;
 
-    private readonly Lock _takenLock = new();
-    private readonly List<HandshakeSlot> _taken = [];
+    private readonly Lock _slotsLock = new();
+    private readonly List<HandshakeSlot> _slots = [];
 
     /// <summary>Acquires a slot. Dispose the result to release it.</summary>
     /// <param name="from">The connection's source address.</param>
-    /// <param name="end">Closes the connection if its slot is evicted.</param>
-    public IDisposable Take(EndPoint? from, Action end)
+    /// <param name="close">Closes the connection if its slot is evicted.</param>
+    public IDisposable Take(EndPoint? from, Action close)
     {
-        var slot = new HandshakeSlot(this, ClientNetwork.Of((from as IPEndPoint)?.Address), end);
+        var slot = new HandshakeSlot(this, ClientNetwork.Of((from as IPEndPoint)?.Address), close);
         HandshakeSlot? oldest = null;
-        lock (_takenLock)
+        lock (_slotsLock)
         {
-            if (_taken.Count == Max)
+            if (_slots.Count == SlotsMax)
             {
-                oldest = _taken.GroupBy(static taken => taken.From).MaxBy(static group => group.Count())!.First();
-                _taken.Remove(oldest);
+                oldest = _slots.GroupBy(static held => held.From).MaxBy(static group => group.Count())!.First();
+                _slots.Remove(oldest);
             }
 
-            _taken.Add(slot);
+            _slots.Add(slot);
         }
 
-        oldest?.End();
+        oldest?.Close();
         return slot;
     }
 
-    private void Leave(HandshakeSlot handshakeSlot)
+    private void Release(HandshakeSlot handshakeSlot)
     {
-        lock (_takenLock)
+        lock (_slotsLock)
         {
-            _taken.Remove(handshakeSlot);
+            _slots.Remove(handshakeSlot);
         }
     }
 
-    private sealed class HandshakeSlot(HandshakeLimiter places, IPAddress? from, Action end) : IDisposable
+    private sealed class HandshakeSlot(HandshakeLimiter limiter, IPAddress? from, Action close) : IDisposable
     {
         public IPAddress? From => from;
 
-        public void End() => end();
+        public void Close() => close();
 
-        public void Dispose() => places.Leave(this);
+        public void Dispose() => limiter.Release(this);
     }
 }

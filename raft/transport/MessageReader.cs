@@ -9,32 +9,33 @@ namespace Sched.Raft;
 /// the library writes a message in parts, and its next read is the sign that the message is complete.
 /// </summary>
 /// <param name="frames">The connection.</param>
-/// <param name="errorOf">Returns why a message is rejected; null when it is accepted.</param>
-/// <param name="sending">Called before a message is sent.</param>
+/// <param name="validate">Returns why a message is rejected; null when it is accepted.</param>
+/// <param name="beforeSend">Called before a message is sent.</param>
 internal sealed class MessageReader(
-    FramedStream frames, Func<Memory<byte>, string?> errorOf, Func<CancellationToken, ValueTask> sending) : PipeReader
+    FramedStream frames, Func<Memory<byte>, string?> validate, Func<CancellationToken, ValueTask> beforeSend)
+    : PipeReader
 {
     // The part of the last message that the library has not read yet.
-    private ReadOnlyMemory<byte> _rest;
-    private ReadOnlySequence<byte> _shown;
+    private ReadOnlyMemory<byte> _unread;
+    private ReadOnlySequence<byte> _buffer;
     private bool _hasResponded = true;
 
     public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         if (frames.Outgoing.HasMessage)
         {
-            (_rest, _hasResponded) = (default, true);
-            await sending(cancellationToken).ConfigureAwait(false);
+            (_unread, _hasResponded) = (default, true);
+            await beforeSend(cancellationToken).ConfigureAwait(false);
             await frames.SendAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        var isOver = _rest.IsEmpty && !await ReceiveAsync(cancellationToken).ConfigureAwait(false);
-        _shown = new ReadOnlySequence<byte>(_rest);
-        return new ReadResult(_shown, isCanceled: false, isOver);
+        var isCompleted = _unread.IsEmpty && !await ReceiveAsync(cancellationToken).ConfigureAwait(false);
+        _buffer = new ReadOnlySequence<byte>(_unread);
+        return new ReadResult(_buffer, isCanceled: false, isCompleted);
     }
 
     public override void AdvanceTo(SequencePosition consumed) =>
-        _rest = _rest[(int)_shown.Slice(_shown.Start, consumed).Length..];
+        _unread = _unread[(int)_buffer.Slice(_buffer.Start, consumed).Length..];
 
     public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => AdvanceTo(consumed);
 
@@ -69,13 +70,13 @@ internal sealed class MessageReader(
             return false;
         }
 
-        if (errorOf(message) is { } fault)
+        if (validate(message) is { } fault)
         {
             throw new InvalidDataException(fault);
         }
 
         MemoryMarshal.TryGetArray<byte>(message, out var bytes);
-        _rest = bytes.Array.AsMemory(bytes.Offset, bytes.Count + FrameReader.TailBytes);
+        _unread = bytes.Array.AsMemory(bytes.Offset, bytes.Count + FrameReader.TailBytes);
         _hasResponded = false;
         return true;
     }

@@ -25,29 +25,29 @@ internal sealed class MessageValidator(Func<long> term)
     /// <summary>Returns why a request is rejected; null when it is accepted.</summary>
     /// <param name="sender">The node that has opened the connection.</param>
     /// <param name="message">The request.</param>
-    public string? FaultOfRequest(ClusterMemberId sender, ReadOnlySpan<byte> message) => message[0] switch
+    public string? ValidateRequest(ClusterMemberId sender, ReadOnlySpan<byte> message) => message[0] switch
     {
         Metadata or Synchronize => null,
         var type when !HasTerm(type) => $"Messages of type {type} are not accepted from other nodes.",
         _ when message.Length < TermAt + sizeof(long) => "A message is too short to contain its sender and term.",
         _ when new ClusterMemberId(message[1..]) != sender => "A message names another node as its sender.",
-        _ => FaultOfTerm(message[TermAt..]),
+        _ => ValidateTerm(message[TermAt..]),
     };
 
     /// <summary>Returns why a response is rejected; null when it is accepted.</summary>
-    /// <param name="asked">The type of the request.</param>
-    /// <param name="answer">The peer's response.</param>
-    public string? ValidateResponse(byte asked, ReadOnlySpan<byte> answer) =>
-        !HasTerm(asked) ? null
-        : answer.Length < sizeof(long) ? "A response is too short to contain a term."
-        : FaultOfTerm(answer);
+    /// <param name="requestType">The type of the request.</param>
+    /// <param name="response">The peer's response.</param>
+    public string? ValidateResponse(byte requestType, ReadOnlySpan<byte> response) =>
+        !HasTerm(requestType) ? null
+        : response.Length < sizeof(long) ? "A response is too short to contain a term."
+        : ValidateTerm(response);
 
     private static bool HasTerm(byte type) => type is Vote or AppendEntries or InstallSnapshot or PreVote;
 
-    private string? FaultOfTerm(ReadOnlySpan<byte> bytes)
+    private string? ValidateTerm(ReadOnlySpan<byte> bytes)
     {
         var (theirs, own) = (BinaryPrimitives.ReadInt64LittleEndian(bytes), term());
-        return theirs < 0 || theirs - own > DurableLog.TermLeapMax
+        return theirs < 0 || theirs - own > DurableLog.TermJumpMax
             ? $"A message has an implausible term {theirs}; this node is at term {own}."
             : null;
     }

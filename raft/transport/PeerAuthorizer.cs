@@ -11,13 +11,13 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
     /// <summary>Returns the rejection message, shown on both sides; null if the node is accepted.</summary>
     /// <param name="peer">The node's greeting.</param>
     /// <param name="certificate">The node's certificate; null without TLS.</param>
-    public string? ErrorOf(PeerHello peer, PeerCertificate? certificate) =>
+    public string? Validate(PeerHello peer, PeerCertificate? certificate) =>
         peer.ClusterId != Own.ClusterId
             ? $"Node '{peer.Name}' belongs to cluster {peer.ClusterId}, and '{Own.Name}' to {Own.ClusterId}: one of "
                 + "their data directories is left over from another cluster."
             : certificate?.IsOf(peer.NodeId, peer.Name) == false
             ? $"The certificate of node '{peer.Name}' is for {certificate}. It must name the node."
-            : IsDismissed(peer)
+            : IsRemoved(peer)
             ? $"Node '{peer.Name}' was removed from its cluster. To use it again, empty its directory, start it, "
                 + "and add it: schedctl cluster add."
             : members.Members.Find(peer.NodeId) is { } known && known.Name != peer.Name
@@ -25,21 +25,21 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
             : null;
 
     /// <summary>Returns why a node that has connected may not send requests; null if it may.</summary>
-    public string? ErrorOfCaller(PeerHello peer, PeerCertificate? certificate) =>
-        certificate is not { IsOfSecret: false }
+    public string? ValidateCaller(PeerHello peer, PeerCertificate? certificate) =>
+        certificate is not { IsFromSecret: false }
         || members.Members.Find(peer.NodeId)?.Name == peer.Name
         || (members.Members.Find(options.Self.NodeId) is null && options.IsExpected(certificate))
             ? null
             : $"Node '{peer.Name}' is not in the member list of '{Own.Name}'.";
 
     /// <summary>Returns an error if the responding node is not the expected member; otherwise null.</summary>
-    public static string? FaultOfCalled(PeerHello peer, ClusterMember called) =>
-        peer.NodeId == called.NodeId && peer.Name == called.Name ? null
-            : peer.Name == called.Name
+    public static string? ValidateCallee(PeerHello peer, ClusterMember callee) =>
+        peer.NodeId == callee.NodeId && peer.Name == callee.Name ? null
+            : peer.Name == callee.Name
             ? $"Node '{peer.Name}' has a new data directory, so it has lost its log and its vote. Replace the "
                 + "node: schedctl cluster replace."
             : $"The node at that address is '{peer.Name}'.";
 
     /// <summary>True when the node was removed from the cluster.</summary>
-    public bool IsDismissed(PeerHello peer) => members.Members.IsDismissed(peer.NodeId);
+    public bool IsRemoved(PeerHello peer) => members.Members.IsRemoved(peer.NodeId);
 }

@@ -38,7 +38,7 @@ public sealed class PeerCertificate
                 _last = last = new PeerTrust(keys, keys.Trusts(_certificate));
             }
 
-            return last.IsTrusted || _tls.HasJustChanged;
+            return last.IsTrusted || _tls.IsInGracePeriod;
         }
     }
 
@@ -48,13 +48,13 @@ public sealed class PeerCertificate
     /// True if the certificate is derived from the cluster secret. Its holder can then issue any other node's
     /// certificate, whereas an external CA vouches only for the names.
     /// </summary>
-    public bool IsOfSecret => _tls.Keys.AreOfSecret;
+    public bool IsFromSecret => _tls.Keys.AreFromSecret;
 
     /// <summary>
     /// True if the certificate belongs to the given node. A secret-derived certificate must contain the node ID. An
     /// externally issued certificate must contain the node name, because the ID is unknown when it is issued.
     /// </summary>
-    public bool IsOf(string nodeId, string name) => Names.Contains(IsOfSecret ? nodeId : name);
+    public bool IsOf(string nodeId, string name) => Names.Contains(IsFromSecret ? nodeId : name);
 
     public override string ToString() => string.Join(", ", Names.Distinct());
 }

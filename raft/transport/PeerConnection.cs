@@ -17,14 +17,15 @@ internal sealed class PeerConnection : ConnectionContext, IDuplexPipe
     private readonly CancellationTokenSource _closed = new();
 
     /// <param name="peer">The node at the other end.</param>
-    /// <param name="errorOf">Returns why a message is rejected; null when it is accepted.</param>
-    /// <param name="sending">Called before a message is sent.</param>
+    /// <param name="validate">Returns why a message is rejected; null when it is accepted.</param>
+    /// <param name="beforeSend">Called before a message is sent.</param>
     public PeerConnection(
-        AuthenticatedPeer peer, Func<Memory<byte>, string?> errorOf, Func<CancellationToken, ValueTask>? sending = null)
+        AuthenticatedPeer peer, Func<Memory<byte>, string?> validate,
+        Func<CancellationToken, ValueTask>? beforeSend = null)
     {
         Peer = peer;
         peer.Frames.BytesMax = MessageBytesMax;
-        Input = new MessageReader(peer.Frames, errorOf, sending ?? (static _ => ValueTask.CompletedTask));
+        Input = new MessageReader(peer.Frames, validate, beforeSend ?? (static _ => ValueTask.CompletedTask));
         Output = new MessageWriter(peer.Frames);
         (RemoteEndPoint, ConnectionClosed) = (ClusterMember.AddressOf(peer.Greeting.NodeId), _closed.Token);
     }

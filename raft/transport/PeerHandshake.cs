@@ -10,17 +10,17 @@ namespace Sched.Raft;
 /// closes the stream.
 /// </summary>
 /// <param name="tls">Null: nodes communicate on loopback only, without certificates.</param>
-/// <param name="rules">Decides which nodes are accepted.</param>
-/// <param name="restLimit">The timeout for receiving the rest of a message after its first bytes arrive.</param>
-internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer rules, TimeSpan restLimit)
+/// <param name="authorizer">Decides which nodes are accepted.</param>
+/// <param name="readTimeout">The timeout for receiving the rest of a message after its first bytes arrive.</param>
+internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer authorizer, TimeSpan readTimeout)
 {
     /// <summary>Performs the handshake on an outgoing connection.</summary>
     /// <exception cref="InvalidDataException">One of the two nodes rejects the other; the message says why.</exception>
-    public async Task<AuthenticatedPeer> CallAsync(Stream stream, ClusterMember called, CancellationToken token)
+    public async Task<AuthenticatedPeer> DialAsync(Stream stream, ClusterMember callee, CancellationToken token)
     {
         var (frames, certificate) = await SecureAsync(
             stream, ssl => ssl.AuthenticateAsClientAsync(tls!.ForClient(), token)).ConfigureAwait(false);
-        frames.Outgoing.Write(rules.Own.ToBytes());
+        frames.Outgoing.Write(authorizer.Own.ToBytes());
         await frames.SendAsync(token).ConfigureAwait(false);
         var greeting = await frames.ReceiveAsync(token).ConfigureAwait(false);
         if (greeting.IsEmpty)
@@ -29,7 +29,7 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer rules, TimeSpan
         }
 
         var peer = Read(greeting, certificate);
-        return PeerAuthorizer.FaultOfCalled(peer, called) is { } fault
+        return PeerAuthorizer.ValidateCallee(peer, callee) is { } fault
             ? throw new InvalidDataException(fault)
             : new AuthenticatedPeer(peer, certificate, frames);
     }
@@ -44,12 +44,12 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer rules, TimeSpan
         try
         {
             var peer = Read(greeting, certificate);
-            if (rules.ErrorOfCaller(peer, certificate) is { } fault)
+            if (authorizer.ValidateCaller(peer, certificate) is { } fault)
             {
                 throw new InvalidDataException(fault);
             }
 
-            frames.Outgoing.Write(rules.Own.ToBytes());
+            frames.Outgoing.Write(authorizer.Own.ToBytes());
             await frames.SendAsync(token).ConfigureAwait(false);
             return new AuthenticatedPeer(peer, certificate, frames);
         }
@@ -64,7 +64,7 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer rules, TimeSpan
     private PeerHello Read(Memory<byte> greeting, PeerCertificate? certificate)
     {
         var peer = PeerHello.Read(greeting.Span);
-        return rules.ErrorOf(peer, certificate) is { } fault ? throw new InvalidDataException(fault) : peer;
+        return authorizer.Validate(peer, certificate) is { } fault ? throw new InvalidDataException(fault) : peer;
     }
 
     [SuppressMessage("Reliability", "CA2000", Justification = "The caller closes the stream below it.")]
@@ -73,7 +73,7 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer rules, TimeSpan
     {
         if (tls is null)
         {
-            return (new FramedStream(stream, restLimit), null);
+            return (new FramedStream(stream, readTimeout), null);
         }
 
         var secure = new SslStream(stream);
@@ -81,7 +81,7 @@ internal sealed class PeerHandshake(PeerTls? tls, PeerAuthorizer rules, TimeSpan
         {
             await authenticate(secure).ConfigureAwait(false);
             var certificate = new PeerCertificate(tls, (X509Certificate2)secure.RemoteCertificate!);
-            return (new FramedStream(secure, restLimit), certificate);
+            return (new FramedStream(secure, readTimeout), certificate);
         }
         catch (CertificateExpiredException e)
         {

@@ -15,14 +15,14 @@ internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
 {
     public const int BytesMax = 1 << 10;
 
-    private const string Greets = "sched";
-    private const string Rejects = "rejected";
+    private const string HelloPrefix = "sched";
+    private const string RejectionPrefix = "rejected";
 
     /// <summary>Encodes a rejection message with the given reason.</summary>
-    public static byte[] Rejection(string why) => Encoding.UTF8.GetBytes($"{Rejects} {why}");
+    public static byte[] Rejection(string why) => Encoding.UTF8.GetBytes($"{RejectionPrefix} {why}");
 
     public byte[] ToBytes() => Encoding.UTF8.GetBytes(string.Create(
-        CultureInfo.InvariantCulture, $"{Greets} {FormatVersion.Current} {ClusterId} {NodeId} {Name}"));
+        CultureInfo.InvariantCulture, $"{HelloPrefix} {FormatVersion.Current} {ClusterId} {NodeId} {Name}"));
 
     /// <summary>Parses another node's greeting.</summary>
     /// <exception cref="InvalidDataException">
@@ -31,14 +31,14 @@ internal sealed record PeerHello(Guid ClusterId, string NodeId, string Name)
     public static PeerHello Read(ReadOnlySpan<byte> bytes)
     {
         var words = Encoding.UTF8.GetString(bytes).Split(' ');
-        if (words[0] == Rejects)
+        if (words[0] == RejectionPrefix)
         {
             // The message is untrusted and goes into this node's log, so sanitize it.
             throw new InvalidDataException(string.Concat(
                 string.Join(' ', words[1..]).Select(static c => c is >= ' ' and <= '~' ? c : '?')));
         }
 
-        if (words is not [Greets, var format, ..])
+        if (words is not [HelloPrefix, var format, ..])
         {
             throw new InvalidDataException("It does not use the Sched peer protocol.");
         }

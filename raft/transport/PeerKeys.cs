@@ -11,7 +11,7 @@ public sealed class PeerKeys
     /// <summary>
     /// True if the certificates are derived from the cluster secret. Such certificates contain the node ID.
     /// </summary>
-    internal bool AreOfSecret { get; private init; }
+    internal bool AreFromSecret { get; private init; }
 
     /// <summary>
     /// Keys for encrypting data that only this cluster's nodes may read. One is derived from each cluster secret, and
@@ -41,23 +41,23 @@ public sealed class PeerKeys
                 ClusterSecret.MakeCertificate(authorities[0], nodeId), additionalCertificates: null, offline: true),
             trust)
         {
-            AreOfSecret = true,
+            AreFromSecret = true,
             SettingsKeys = [.. secrets.Select(ClusterSecret.MakeSettingsKey)],
         };
     }
 
     /// <summary>Uses externally issued certificates. Their validity periods are enforced.</summary>
     /// <param name="own">This node's certificate with its key.</param>
-    /// <param name="between">The intermediate certificates.</param>
+    /// <param name="intermediates">The intermediate certificates.</param>
     /// <param name="authorities">The CAs that sign node certificates.</param>
     public static PeerKeys FromCertificates(
-        X509Certificate2 own, X509Certificate2Collection between, X509Certificate2Collection authorities)
+        X509Certificate2 own, X509Certificate2Collection intermediates, X509Certificate2Collection authorities)
     {
         var trust = NewTrust(authorities);
-        trust.ExtraStore.AddRange(between);
-        return new PeerKeys(SslStreamCertificateContext.Create(own, between, offline: true), trust)
+        trust.ExtraStore.AddRange(intermediates);
+        return new PeerKeys(SslStreamCertificateContext.Create(own, intermediates, offline: true), trust)
         {
-            End = EndOf(own, trust),
+            End = EarliestExpiry(own, trust),
         };
     }
 
@@ -69,7 +69,7 @@ public sealed class PeerKeys
 
     // Finds the earliest expiry in the chain. A certificate is rejected as soon as any certificate in its chain
     // expires.
-    private static CertificateExpiry EndOf(X509Certificate2 own, X509ChainPolicy trust)
+    private static CertificateExpiry EarliestExpiry(X509Certificate2 own, X509ChainPolicy trust)
     {
         using var chain = new X509Chain { ChainPolicy = trust.Clone() };
         chain.Build(own);

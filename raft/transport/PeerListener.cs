@@ -13,19 +13,19 @@ internal sealed class PeerListener : IConnectionListener
 {
     private const int ReadyMax = 64;
 
-    private readonly Func<NetworkStream, CancellationToken, Task<PeerConnection>> _greet;
+    private readonly Func<NetworkStream, CancellationToken, Task<PeerConnection>> _handshake;
     private readonly Socket _socket;
     private readonly Channel<PeerConnection> _ready = Channel.CreateBounded<PeerConnection>(ReadyMax);
-    private readonly HandshakeLimiter _places = new();
+    private readonly HandshakeLimiter _limiter = new();
 
     [SuppressMessage("Usage", "CA2213", Justification = "It has no timer, and connections may still look at it.")]
     private readonly CancellationTokenSource _stopping = new();
 
     /// <param name="at">The address to listen on.</param>
-    /// <param name="greet">Identifies the node that has connected. Fails when the node is rejected.</param>
-    public PeerListener(IPEndPoint at, Func<NetworkStream, CancellationToken, Task<PeerConnection>> greet)
+    /// <param name="handshake">Identifies the node that has connected. Fails when the node is rejected.</param>
+    public PeerListener(IPEndPoint at, Func<NetworkStream, CancellationToken, Task<PeerConnection>> handshake)
     {
-        (EndPoint, _greet) = (at, greet);
+        (EndPoint, _handshake) = (at, handshake);
         _socket = new Socket(at.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         _socket.Bind(at);
         _socket.Listen();
@@ -56,7 +56,7 @@ internal sealed class PeerListener : IConnectionListener
         {
             try
             {
-                _ = GreetAsync(await _socket.AcceptAsync(_stopping.Token).ConfigureAwait(false));
+                _ = HandshakeAsync(await _socket.AcceptAsync(_stopping.Token).ConfigureAwait(false));
             }
             catch (SocketException)
             {
@@ -74,18 +74,18 @@ internal sealed class PeerListener : IConnectionListener
     }
 
     [SuppressMessage("Reliability", "CA2000", Justification = "The connection closes the stream, or else this method.")]
-    private async Task GreetAsync(Socket socket)
+    private async Task HandshakeAsync(Socket socket)
     {
         var stream = new NetworkStream(socket, ownsSocket: true);
         var isReady = false;
-        using var limited = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        limited.CancelAfter(HandshakeLimiter.Limit);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
+        deadline.CancelAfter(HandshakeLimiter.Limit);
         try
         {
             socket.NoDelay = true;
-            using var place = _places.Take(socket.RemoteEndPoint, stream.Dispose);
-            var connection = await _greet(stream, limited.Token).ConfigureAwait(false);
-            await _ready.Writer.WriteAsync(connection, limited.Token).ConfigureAwait(false);
+            using var slot = _limiter.Take(socket.RemoteEndPoint, stream.Dispose);
+            var connection = await _handshake(stream, deadline.Token).ConfigureAwait(false);
+            await _ready.Writer.WriteAsync(connection, deadline.Token).ConfigureAwait(false);
             isReady = true;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or OperationCanceledException

@@ -14,7 +14,7 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
     public static readonly TimeSpan ConnectionAgeMax = TimeSpan.FromMinutes(1);
 
     // The grace period after a key change. Long enough for all connections that use the old keys to be recycled.
-    private static readonly TimeSpan Overlap = 2 * ConnectionAgeMax;
+    private static readonly TimeSpan GracePeriod = 2 * ConnectionAgeMax;
 
     private volatile PeerKeys _keys = keys;
     private long _changedAt = long.MinValue;
@@ -33,8 +33,8 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
     /// <summary>
     /// True for a grace period after a key change, during which connections accepted with the old keys can continue.
     /// </summary>
-    internal bool HasJustChanged =>
-        Volatile.Read(ref _changedAt) is not long.MinValue and var at && time.GetElapsedTime(at) < Overlap;
+    internal bool IsInGracePeriod =>
+        Volatile.Read(ref _changedAt) is not long.MinValue and var at && time.GetElapsedTime(at) < GracePeriod;
 
     /// <summary>Returns the TLS options for an incoming connection.</summary>
     public SslServerAuthenticationOptions ForServer()
@@ -75,8 +75,8 @@ public sealed class PeerTls(PeerKeys keys, TimeProvider time)
             return true;
         }
 
-        var ended = chain?.ChainElements.Select(static element => element.Certificate).FirstOrDefault(
+        var expired = chain?.ChainElements.Select(static element => element.Certificate).FirstOrDefault(
             each => each.NotAfter < time.GetUtcNow());
-        return ended is null ? false : throw new CertificateExpiredException(ended);
+        return expired is null ? false : throw new CertificateExpiredException(expired);
     }
 }

@@ -10,7 +10,7 @@ namespace Sched.Raft;
 internal sealed partial class RateLimitedLog(ILogger logger, TimeProvider time)
 {
     private const int TextsMax = 30;
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private readonly HashSet<string> _logged = new(StringComparer.Ordinal);
@@ -20,7 +20,7 @@ internal sealed partial class RateLimitedLog(ILogger logger, TimeProvider time)
     {
         lock (_lock)
         {
-            if (time.GetElapsedTime(_since) >= Pause)
+            if (time.GetElapsedTime(_since) >= Interval)
             {
                 _logged.Clear();
                 _since = time.GetTimestamp();

@@ -60,7 +60,7 @@ internal sealed partial class AlertEndpoint
         {
             await node.Runtime.BarrierAsync(context.CancellationToken);
             var caller = Caller.Of(context);
-            var waiting = node.Host.Read(static engine => engine.Cluster.Notices)
+            var waiting = node.Host.Read(static engine => engine.Cluster.Notifications)
                 .CountBy(static notification => notification.Target)
                 .ToDictionary();
             return new ListNotificationChannelsResponse

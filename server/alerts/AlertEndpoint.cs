@@ -28,7 +28,7 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
             var isAdministrator = principal.May(Role.Admin, "");
 
             // A node without a leader does not learn of revocations.
-            var isTrusted = !StaleRead.IsEnough || route.StateAge < ClusterHealth.TokensTrustedFor
+            var isTrusted = !StaleRead.IsAllowed || route.StateAge < ClusterHealth.TokensTrustedFor
                 || principal.Token.Id == 0;
             bool IsShown(AlertKey key) =>
                 isTrusted && (key.Namespace == space || (isAdministrator && key.Name == NodeAlerts.TokenExpiring));
@@ -78,14 +78,14 @@ internal sealed partial class AlertEndpoint(Replica node, NodeAlerts alerts, Pee
     private List<V1.Alert> ListOwn()
     {
         List<V1.Alert> own = [.. alerts.All];
-        if (StaleRead.IsEnough && !own.Exists(static alert => alert.Kind == NodeAlerts.NoLeader))
+        if (StaleRead.IsAllowed && !own.Exists(static alert => alert.Kind == NodeAlerts.NoLeader))
         {
             own.Add(NodeAlertCatalog.Help(new V1.Alert
             {
                 Kind = NodeAlerts.NoLeader,
                 Object = node.Settings.Name,
                 Message = route.NoLeader().Message,
-                Since = (node.Time.GetUtcNow() - node.Runtime.SilentFor).ToTimestamp(),
+                Since = (node.Time.GetUtcNow() - node.Runtime.TimeWithoutLeader).ToTimestamp(),
             }));
         }
 

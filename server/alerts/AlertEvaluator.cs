@@ -81,9 +81,9 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         await CheckAsync(
             "lost workers", [PoisonJob], () => LookAtReturnedJobsAsync(PoisonJob, ListEndsOfWorkers()));
         await CheckAsync("snoozed jobs", [JobsSnoozedTooLong],
-            () => LookAtReturnedJobsAsync(JobsSnoozedTooLong, node.Returned.PutOff));
+            () => LookAtReturnedJobsAsync(JobsSnoozedTooLong, node.Returned.Snoozed));
         await CheckAsync(
-            "released jobs", [JobsReleased], () => LookAtReturnedJobsAsync(JobsReleased, node.Returned.GivenBack));
+            "released jobs", [JobsReleased], () => LookAtReturnedJobsAsync(JobsReleased, node.Returned.Released));
         await CheckAsync("late schedules", [ScheduleLate, QueuePaused], LookAtSchedulesAsync);
         await CheckAsync("floods", [QueueFlooded], async () => _found.AddRange(await _floods.FindAsync()));
         await CheckAsync(
@@ -294,7 +294,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
         }
 
         var usualMs =
-            node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, queue.Number).UsualRunUs) / 1_000;
+            node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, queue.Number).TypicalRunUs) / 1_000;
         return nowMs - last.SinceMs > Math.Max((long)StuckMin.TotalMilliseconds, MeanRunsOfStuck * usualMs);
     }
 
@@ -359,7 +359,7 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
     {
         var stubborn = ListRepeatedlyFailing();
         return node.Host.Read(engine => stubborn.Select(static run => run.Seq)
-            .Where(run => engine.Runs.FindStarted(run) is { Vanishes: >= AlertFormatter.EndsMin }).Take(RunsReadMax)
+            .Where(run => engine.Runs.FindStarted(run) is { LostWorkers: >= AlertFormatter.EndsMin }).Take(RunsReadMax)
             .ToArray());
     }
 
@@ -413,7 +413,8 @@ internal sealed class AlertEvaluator(Replica node, AlertChecks checks)
             foreach (var (schedule, revision) in shown.Zip(names).Where(pair => pair.Second.Seq > 0
                 && !HasUnknownType(pair.First.Queue, in pair.Second)))
             {
-                AddSchedule(NameOf(schedule.Namespace), Encoding.UTF8.GetString(revision.Id.Span), schedule.AwaitedMs);
+                AddSchedule(
+                    NameOf(schedule.Namespace), Encoding.UTF8.GetString(revision.Id.Span), schedule.ExpectedSinceMs);
             }
 
             await Task.Yield();

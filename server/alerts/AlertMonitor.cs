@@ -204,7 +204,7 @@ internal sealed class AlertMonitor(Replica node, NodeAlerts alerts, PeerTable pe
     /// </summary>
     private IEnumerable<DetectedAlert> OfNodes() =>
     [
-        .. peers.Unreachable().Except(peers.Empty()).Select(static name =>
+        .. peers.Unreachable().Except(peers.WithDataLoss()).Select(static name =>
             Of(NodeAlerts.MemberUnreachable, name, $"{name} is unreachable.")),
         .. alerts.All.Where(static own => own.Kind != NodeAlerts.MemberUnreachable)
             .Select(own => Of(

@@ -54,8 +54,8 @@ internal sealed class NoLeaderNotifier(
 
     private async Task LookAsync(CancellationToken token)
     {
-        var (now, silentFor) = (node.Time.GetUtcNow(), node.Runtime.SilentFor);
-        if (status.IsOutside || !node.Host.Read(static engine => engine.IsBootstrapped))
+        var (now, silentFor) = (node.Time.GetUtcNow(), node.Runtime.TimeWithoutLeader);
+        if (status.IsWaitingToJoin || !node.Host.Read(static engine => engine.IsBootstrapped))
         {
             return;
         }

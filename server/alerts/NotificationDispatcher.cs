@@ -39,7 +39,7 @@ internal sealed partial class NotificationDispatcher(
 
         try
         {
-            var (notices, nowMs) = node.Host.Read(static engine => (engine.Cluster.Notices, engine.Clock.NowMs));
+            var (notices, nowMs) = node.Host.Read(static engine => (engine.Cluster.Notifications, engine.Clock.NowMs));
             var targets = channels.All.ToDictionary(static target => target.Name);
             await DropAsync([.. notices.Where(notification =>
                 !targets.ContainsKey(notification.Target) || nowMs - notification.AtMs > KeptMs)]);
@@ -90,7 +90,7 @@ internal sealed partial class NotificationDispatcher(
         }
 
         var some = channelState.Limit.Next(
-            node.Host.Read(static engine => engine.Cluster.Notices)
+            node.Host.Read(static engine => engine.Cluster.Notifications)
                 .Where(notification => notification.Target == target.Name));
         if (some.Length == 0)
         {

@@ -86,7 +86,7 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
     /// </summary>
     public void NoteRejection(string address)
     {
-        if (rejected.Count(address) && route.IsHere)
+        if (rejected.Count(address) && route.IsLocal)
         {
             _ = node.Scheduler.RunAsync(NoteAsync);
         }
@@ -133,7 +133,7 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
     // Asks the leader about an unknown token, which may be so new that this node has not applied its entry yet.
     private async Task<Principal?> AskLeaderAsync(byte[] hash, HttpContext http)
     {
-        if (route.IsHere || !rejected.MayAsk(CallerHeaders.NetOf(http.Connection.RemoteIpAddress)))
+        if (route.IsLocal || !rejected.MayAsk(CallerHeaders.NetOf(http.Connection.RemoteIpAddress)))
         {
             return null;
         }
@@ -141,7 +141,7 @@ internal sealed class Authenticator(Replica node, TokenLookup tokens, LeaderRout
         var leader = await route.WaitAsync(http.RequestAborted);
         if (leader is not var (link, _))
         {
-            return route.IsHere ? tokens.Find(hash) : throw route.NoLeader().ToException();
+            return route.IsLocal ? tokens.Find(hash) : throw route.NoLeader().ToException();
         }
 
         using var limit = new CallTimeout(LeaderTimeout, node.Time, http.RequestAborted);

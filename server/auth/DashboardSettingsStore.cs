@@ -16,7 +16,7 @@ internal sealed class DashboardSettingsStore(Replica node)
     /// <summary>The dashboard URL; empty if this node has no dashboard.</summary>
     public string Address => Find() is { Url.Length: > 0 } settings
         ? settings.Url
-        : node.OwnPage;
+        : node.DashboardUrl;
 
     public static ApiError? ErrorOf(DashboardSettings settings) =>
         settings.Url.Length > 0 && !IsAddress(settings.Url)

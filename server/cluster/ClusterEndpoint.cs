@@ -44,12 +44,12 @@ internal sealed partial class ClusterEndpoint(
     public override async Task<V1.Cluster> GetCluster(GetClusterRequest request, ServerCallContext context)
     {
         // A node that is not in a cluster has nothing to report. The caller can try other nodes.
-        ThrowIf(status.IsOutside ? Outside(node.Settings.Name) : null);
+        ThrowIf(status.IsWaitingToJoin ? Outside(node.Settings.Name) : null);
         var leader = await route.FindServingLeaderAsync(context.CancellationToken);
         var (isBootstrapped, id, epoch, clock, live, sessions, level, next) = node.Host.Read(static engine => (
             engine.IsBootstrapped, engine.ClusterId, engine.EpochUnixMs, engine.Clock.NowMs, engine.Runs.LiveCount,
             engine.Sessions.Open.Count, engine.Level, FeatureLevelMonitor.Next(engine)));
-        var own = reports.Make();
+        var own = reports.Build();
         var cluster = new V1.Cluster
         {
             Name = node.Settings.Cluster,
@@ -82,7 +82,7 @@ internal sealed partial class ClusterEndpoint(
             : peers.Find(cluster.Leader)?.Report?.UntrustedClockJumpMs ?? 0;
         cluster.StateAge = cluster.Leader.Length > 0
             ? null
-            : Times.ToDuration((long)node.Runtime.SilentFor.TotalMilliseconds);
+            : Times.ToDuration((long)node.Runtime.TimeWithoutLeader.TotalMilliseconds);
         cluster.UntrustedClockJump = heldMs > 0 ? Times.ToDuration(heldMs) : null;
         return cluster;
     }
@@ -100,7 +100,7 @@ internal sealed partial class ClusterEndpoint(
                 Clock = Times.ToTimestamp(epoch, node.Runtime.NowMs),
                 NodesClock = Times.ToTimestamp(epoch, agreedMs),
                 DueJobs = node.Host.Read(engine => engine.Due.CountUntil(agreedMs)),
-                FinishedJobs = node.Host.Read(static engine => engine.History.EndedInEra),
+                FinishedJobs = node.Host.Read(static engine => engine.History.FinishedInEra),
                 Revision = index,
             };
             if (request.Clock is { } confirmed)
@@ -139,7 +139,7 @@ internal sealed partial class ClusterEndpoint(
             {
                 ThrowIf(node.Settings.IsDev ? PermanentlyPaused() : null);
                 ThrowIfOther(confirmed, epoch + agreedMs);
-                var applied = await node.Runtime.ReleaseAsync(Caller.Of(context).Text, agreed);
+                var applied = await node.Runtime.ResumeClusterAsync(Caller.Of(context).Text, agreed);
                 ThrowIf(Of(applied.Result.Code, "the cluster"));
                 response.Revision = applied.Index;
             }

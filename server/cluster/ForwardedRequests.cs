@@ -17,7 +17,7 @@ internal sealed class ForwardedRequests(
 
     public FindTokenResponse FindToken(FindTokenRequest request)
     {
-        ApiErrors.ThrowIf(route.IsHere ? null : route.NoLeader());
+        ApiErrors.ThrowIf(route.IsLocal ? null : route.NoLeader());
         var principal = tokens.Find(request.Hash.Span);
         if (principal is null)
         {
@@ -58,7 +58,7 @@ internal sealed class ForwardedRequests(
         try
         {
             // Check leadership here, because these submissions bypass ForwardingInterceptor.
-            ApiErrors.ThrowIf(route.IsHere ? null : route.NoLeader());
+            ApiErrors.ThrowIf(route.IsLocal ? null : route.NoLeader());
             var caller = new Caller(
                 authenticator.FindForwarded(context, submit.Token), CallerHeaders.Via(context, submit.Caller));
             ApiErrors.ThrowIf(MethodPermissions.Check(

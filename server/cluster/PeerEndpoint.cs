@@ -22,14 +22,14 @@ internal sealed class PeerEndpoint(
         ThrowIfOther(request, context);
         await member.AcceptAsync(
             request, context.GetHttpContext().Connection.RemoteIpAddress, PeerConnectionTag.CertificateOf(context));
-        return reports.Make();
+        return reports.Build();
     }
 
     public override Task<NodeReport> Announce(NodeReport request, ServerCallContext context)
     {
         ThrowIfOther(request, context);
         member.RecordWaiting(request, PeerConnectionTag.CertificateOf(context));
-        return Task.FromResult(reports.MakeForNonMember());
+        return Task.FromResult(reports.BuildForNonMember());
     }
 
     public override async Task<V1.Cluster> ListMembers(GetClusterRequest request, ServerCallContext context) => new()
@@ -89,7 +89,7 @@ internal sealed class PeerEndpoint(
     public override async Task<NodeReport> Admit(AdmitRequest request, ServerCallContext context)
     {
         await member.JoinAsync(request);
-        return reports.Make();
+        return reports.Build();
     }
 
     public override async Task<NotifyRemovedResponse> NotifyRemoved(

@@ -67,7 +67,7 @@ internal static class ForceQuorum
         // Mark the directory as retired until this command completes, so that after an interruption the node cannot
         // start as a member of the old cluster.
         directory.Retire($"'schedd {Name}' was interrupted here. Run it again.");
-        OfflineLog.Keep(directory.Path);
+        OfflineLog.CancelStateRemoval(directory.Path);
         var (manifest, last) = await SaveAllAsync(directory);
         var id = Guid.NewGuid();
         var now = TimeProvider.System.GetUtcNow();
@@ -75,7 +75,7 @@ internal static class ForceQuorum
         ClusterSeeder.Begin(directory.Path, manifest, part => EngineCheckpointPart.Change(
             directory.Path, part, engine =>
             {
-                engine.ContinueAs(id, now.ToUnixTimeMilliseconds(), engine.IsPaused);
+                engine.RestoreAsNewCluster(id, now.ToUnixTimeMilliseconds(), engine.IsPaused);
                 tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
             }));
         directory.Restored(id);
@@ -104,7 +104,7 @@ internal static class ForceQuorum
             directory.RecordOldMembers(raft.Members);
         }
 
-        raft.StandAlone();
+        raft.ForceSingleMember();
         await raft.StartAsync(CancellationToken.None);
         while (await Task.WhenAny(leading.Task, Task.Delay(Look)) != leading.Task)
         {

@@ -32,7 +32,7 @@ internal sealed class PingRecorder(
                 SHA256.HashData([.. secretHash, .. Encoding.UTF8.GetBytes(runId)]).AsSpan(0, 16)),
             Once = runId.Length > 0,
             Worker = worker,
-            SessionTtl = Times.ToDuration(Engine.Limits.HoldMsMax),
+            SessionTtl = Times.ToDuration(Engine.Limits.PollTtlMsMax),
         };
 
     /// <param name="request">The result of <see cref="PollOf"/>.</param>

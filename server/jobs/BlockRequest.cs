@@ -20,7 +20,7 @@ internal static class BlockRequest
     {
         RequestDefaults.CheckBlock("block.lengths", block.Lengths.Count);
         var (common, bytes) = (block.Common ?? new V1.JobSpec(), block.Lengths.Sum(static length => (long)length));
-        ApiErrors.ThrowIf(!JobIds.IsOfSeries(Encoding.UTF8.GetBytes(common.Id), out _, out var low) || low % 1_024 != 0
+        ApiErrors.ThrowIf(!JobIds.IsInSeries(Encoding.UTF8.GetBytes(common.Id), out _, out var low) || low % 1_024 != 0
             ? ApiErrors.InvalidField("block.common.id", "it must be a UUID with the digits 75b1 in the middle, and its "
                 + "last ten bits must be 0.")
             : common.Payload.Length > 0 ? ApiErrors.InvalidField("block.common.payload", "it must be empty.")
@@ -40,7 +40,7 @@ internal static class BlockRequest
     /// <summary>Expands a validated block into individual jobs.</summary>
     public static IEnumerable<V1.JobSpec> Split(V1.JobBlock block)
     {
-        JobIds.IsOfSeries(Encoding.UTF8.GetBytes(block.Common.Id), out var high, out var low);
+        JobIds.IsInSeries(Encoding.UTF8.GetBytes(block.Common.Id), out var high, out var low);
 
         // The jobs share their follow-ups, so that a small request does not become a large one.
         var common = block.Common.Clone();
@@ -76,7 +76,7 @@ internal static class BlockRequest
     {
         // Split the block if it has per-job offsets and its due time was clamped to 0 (the cluster's epoch), because
         // the offsets are relative to the original time.
-        var isOfSeries = JobIds.IsOfSeries(common.Id.Span, out var high, out var low);
+        var isOfSeries = JobIds.IsInSeries(common.Id.Span, out var high, out var low);
         var payloadMax = Math.Min(PayloadMax, Limits.PayloadBytesMax - JobRequests.PayloadsOf(block.Common));
         if (!isOfSeries || common.Spec.Unique is not null || common.DueMs > Limits.DueMsMax
             || (common.DueMs == 0 && block.DueOffsetsMs.Any(static ms => ms > 0))
@@ -87,10 +87,10 @@ internal static class BlockRequest
 
         var head = JobBody.BeforePayload(common.Spec.Body, requests.Owner);
         var (hashes, lengths, bodies) = Columns(block, in common, requests);
-        var later = new byte[block.DueOffsetsMs.Count * JobBlock.LaterBytes];
+        var later = new byte[block.DueOffsetsMs.Count * JobBlock.DueOffsetBytes];
         for (var i = 0; i < block.DueOffsetsMs.Count; i++)
         {
-            BinaryPrimitives.WriteInt32LittleEndian(later.AsSpan(i * JobBlock.LaterBytes), block.DueOffsetsMs[i]);
+            BinaryPrimitives.WriteInt32LittleEndian(later.AsSpan(i * JobBlock.DueOffsetBytes), block.DueOffsetsMs[i]);
         }
 
         return JobBlockBuilder.Check(new JobBlock
@@ -101,7 +101,7 @@ internal static class BlockRequest
             DueIsDelay = common.DueIsDelay,
             Spec = common.Spec with { Body = head },
             Hashes = hashes,
-            Later = later,
+            DueOffsets = later,
             Lengths = lengths,
             Bodies = bodies,
         });
@@ -117,7 +117,7 @@ internal static class BlockRequest
         var (hashes, lengths) = (new byte[count * JobBlock.HashBytes], new byte[count * JobBlock.LengthBytes]);
         var bodies = new ArrayBufferWriter<byte>(block.Payloads.Length + (count * 12));
         var body = new ArrayBufferWriter<byte>(1_024);
-        var hash = ContentHash.Begin(in common, requests.Queues[common.Queue]);
+        var hash = ContentHash.CreateHasher(in common, requests.Queues[common.Queue]);
         var payloads = block.Payloads.Span;
         for (var (i, start) = (0, 0); i < count; start += block.Lengths[i++])
         {
@@ -128,7 +128,7 @@ internal static class BlockRequest
             JobBody.WritePayload(body, payload, owner: 0);
             BinaryPrimitives.WriteUInt64LittleEndian(
                 hashes.AsSpan(i * JobBlock.HashBytes),
-                ContentHash.OfOwner(requests.HashOwner, hash(common.DueMs + LaterMs(block, i), body.WrittenSpan)));
+                ContentHash.WithOwner(requests.HashOwner, hash(common.DueMs + LaterMs(block, i), body.WrittenSpan)));
 
             var before = bodies.WrittenCount;
             JobBody.WritePayload(bodies, payload, requests.Owner);

@@ -9,7 +9,7 @@ namespace Sched.Server.Jobs;
 /// </summary>
 /// <param name="queue">The queue.</param>
 /// <param name="slots">The total concurrency of its workers.</param>
-/// <param name="runUs">See <see cref="StatsView.UsualRunUs"/>.</param>
+/// <param name="runUs">See <see cref="StatsView.TypicalRunUs"/>.</param>
 internal sealed class DrainRateEstimate(QueueView queue, long slots, long runUs)
 {
     private const long UsPerMs = 1_000;

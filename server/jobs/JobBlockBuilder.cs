@@ -41,7 +41,7 @@ internal static class JobBlockBuilder
     /// </summary>
     public static JobBlock? TryJoin(ReadOnlySpan<NewJob> jobs)
     {
-        if (jobs.Length < CountMin || !JobIds.IsOfSeries(jobs[0].Id.Span, out var high, out var low))
+        if (jobs.Length < CountMin || !JobIds.IsInSeries(jobs[0].Id.Span, out var high, out var low))
         {
             return null;
         }
@@ -49,7 +49,7 @@ internal static class JobBlockBuilder
         var (common, bytes) = (jobs[0].Spec.Body, 0);
         for (var i = 0; i < jobs.Length; i++)
         {
-            if (!JobIds.IsOfSeries(jobs[i].Id.Span, out var idHigh, out var idLow)
+            if (!JobIds.IsInSeries(jobs[i].Id.Span, out var idHigh, out var idLow)
                 || idHigh != high || idLow != low + (uint)i || !IsLike(in jobs[i], in jobs[0]))
             {
                 return null;
@@ -65,7 +65,8 @@ internal static class JobBlockBuilder
 
     private static JobBlock? Join(ReadOnlySpan<NewJob> jobs, JobSpec common, int bytes, (ulong High, ulong Low) id)
     {
-        var (hashes, later) = (new byte[jobs.Length * JobBlock.HashBytes], new byte[jobs.Length * JobBlock.LaterBytes]);
+        var (hashes, later) =
+            (new byte[jobs.Length * JobBlock.HashBytes], new byte[jobs.Length * JobBlock.DueOffsetBytes]);
         var (lengths, bodies) = (new byte[jobs.Length * JobBlock.LengthBytes], new ArrayBufferWriter<byte>(bytes + 1));
         var isLater = false;
         for (var i = 0; i < jobs.Length; i++)
@@ -79,7 +80,7 @@ internal static class JobBlockBuilder
 
             isLater |= laterMs > 0;
             BinaryPrimitives.WriteUInt64LittleEndian(hashes.AsSpan(i * JobBlock.HashBytes), jobs[i].ContentHash);
-            BinaryPrimitives.WriteUInt32LittleEndian(later.AsSpan(i * JobBlock.LaterBytes), (uint)laterMs);
+            BinaryPrimitives.WriteUInt32LittleEndian(later.AsSpan(i * JobBlock.DueOffsetBytes), (uint)laterMs);
             BinaryPrimitives.WriteUInt16LittleEndian(lengths.AsSpan(i * JobBlock.LengthBytes), (ushort)body.Length);
             bodies.Write(body);
         }
@@ -92,7 +93,7 @@ internal static class JobBlockBuilder
             DueIsDelay = jobs[0].DueIsDelay,
             Spec = common,
             Hashes = hashes,
-            Later = isLater ? later : default,
+            DueOffsets = isLater ? later : default,
             Lengths = lengths,
             Bodies = bodies.WrittenMemory,
         });

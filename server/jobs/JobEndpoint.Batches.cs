@@ -62,7 +62,7 @@ internal sealed partial class JobEndpoint
             var batch = await FindBatchAsync(space, request.Name, Caller.Of(context));
             var close = new CloseBatch(space, request.Name)
             {
-                Cancel = Engine.StartBulkOperation.CancelOf(space, batch),
+                Cancel = Engine.StartBulkOperation.ForBatchCancellation(space, batch),
                 Restrictions = new() { CheckedSeq = batch.Number },
             };
             return await ChangeBatchAsync(close, space, request.Name, context);
@@ -136,7 +136,7 @@ internal sealed partial class JobEndpoint
             ResultCode.InvalidState => CannotAccept(name, Look(space, name) switch
             {
                 { Stage: BatchStage.Cancelled } => "it was cancelled",
-                { Stage: BatchStage.Open, IsOfRun: false } => "it is open. Close it first",
+                { Stage: BatchStage.Open, BelongsToRun: false } => "it is open. Close it first",
                 { Live: > 0 and var live } => $"{live:N0} of its jobs have not finished. Wait for them, or cancel them",
                 _ => "the schedule run that owns it has not succeeded. Requeue that job, or trigger the schedule",
             }),
@@ -259,7 +259,7 @@ internal sealed partial class JobEndpoint
         FinishedAt = batch.DoneMs == 0 ? null : Times.ToTimestamp(epochUnixMs, batch.DoneMs),
         WaitReason = batch switch
         {
-            { Stage: BatchStage.Open, IsOfRun: true } => "Its first job has not finished and can still add jobs.",
+            { Stage: BatchStage.Open, BelongsToRun: true } => "Its first job has not finished and can still add jobs.",
             { Stage: BatchStage.Open, Live: 0, Members: > 0 } =>
                 "All its jobs have finished. Follow-up jobs do not start until it is closed.",
             { Stage: BatchStage.Open } => "It is open: more jobs can be added.",

@@ -90,7 +90,7 @@ internal sealed partial class JobEndpoint
                     ? InvalidField("requeue.spread_over", "it must be between 0 and 30 days.")
                     : null);
                 return new BulkAction(
-                    BulkKind.Requeue, OverMs: overMs, IsForced: request.Requeue.AllowDuplicateRun);
+                    BulkKind.Requeue, SpreadMs: overMs, IsForced: request.Requeue.AllowDuplicateRun);
             case StartBulkOperationRequest.ChangeOneofCase.Cancel:
                 return new BulkAction(BulkKind.Cancel, IsForced: request.Cancel.Force);
             case StartBulkOperationRequest.ChangeOneofCase.Delete:
@@ -135,7 +135,7 @@ internal sealed partial class JobEndpoint
             case BulkKind.Requeue:
                 message.Requeue = new BulkRequeue
                 {
-                    SpreadOver = action.OverMs > 0 ? Times.ToDuration(action.OverMs) : null,
+                    SpreadOver = action.SpreadMs > 0 ? Times.ToDuration(action.SpreadMs) : null,
                     AllowDuplicateRun = action.IsForced,
                 };
                 break;

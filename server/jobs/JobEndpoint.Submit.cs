@@ -146,7 +146,7 @@ internal sealed partial class JobEndpoint
         // Return one result for the whole block only if all jobs were created in the same state and kept their relative
         // due times. These can shift if the block was split across log entries.
         if (answers.Index().All(each => each.Item.Code == ResultCode.Done && each.Item.State == answers[0].State
-            && each.Item.DueMs == answers[0].DueMs + jobs.LaterAt(each.Index)))
+            && each.Item.DueMs == answers[0].DueMs + jobs.DueOffsetAt(each.Index)))
         {
             var first = ResultOf(block.Common, applied, 0, NoJobs, epoch, faults, out _);
             return new SubmitJobsResponse { BlockResult = first };

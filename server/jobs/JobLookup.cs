@@ -204,9 +204,9 @@ internal sealed class JobLookup(Replica node)
     /// <summary>The types of waiting jobs that workers recently rejected as unsupported, grouped by queue.</summary>
     public async Task<ILookup<uint, string>> UnknownTypesAsync()
     {
-        var runs = node.Returned.OfUnknownType;
+        var runs = node.Returned.UnsupportedType;
         var jobs = runs.Length == 0 ? [] : await node.Readers.ReadJobsAsync(runs);
-        return jobs.Select(job => (Run: node.Host.Read(engine => engine.Runs.Look(job)), job.Spec.Body))
+        return jobs.Select(job => (Run: node.Host.Read(engine => engine.Runs.ViewOf(job)), job.Spec.Body))
             .Where(static job => job.Run.State is RunState.Scheduled or RunState.Ready)
             .Select(static job => (job.Run.Queue, JobBody.Read(job.Body).Type))
             .Distinct()
@@ -332,7 +332,7 @@ internal sealed class JobLookup(Replica node)
             return null;
         }
 
-        var run = node.Host.Read(engine => engine.Runs.Look(job));
+        var run = node.Host.Read(engine => engine.Runs.ViewOf(job));
         if (run.State != RunState.None)
         {
             return (job, run, default);
@@ -353,7 +353,7 @@ internal sealed class JobLookup(Replica node)
     {
         // Read the engine first, then the store. This cannot miss a job that finishes in between, because its outcome
         // is stored before it is removed from the engine.
-        var run = node.Host.Read(engine => engine.Runs.Look(job));
+        var run = node.Host.Read(engine => engine.Runs.ViewOf(job));
         if (run.State != RunState.None)
         {
             var live = await DescribeLiveAsync(job, run, messages);
@@ -404,7 +404,7 @@ internal sealed class JobLookup(Replica node)
         (message.Worker, message.WorkerVersion) = await FindWorkerAsync(
             node, run.State == RunState.Leased ? run.Session : 0);
         var hold = run.State == RunState.Ready
-            ? node.Host.Read(engine => engine.Queues.HoldOf(job.Seq, run.Queue))
+            ? node.Host.Read(engine => engine.Queues.BlockerOf(job.Seq, run.Queue))
             : default;
         message.Behind = hold.Head > 0 ? await IdAsync(hold.Head) : "";
         message.WaitReason = run.WaitReason > 0
@@ -425,7 +425,7 @@ internal sealed class JobLookup(Replica node)
         for (var attempt = next; attempt < rules.AttemptsMax; attempt++)
         {
             var pauseMs = RunBackoff.Ms(engine.HashKey, seq, attempt, rules);
-            if (engine.Schedules.IsOvertaken(seq, rules, untilMs, pauseMs))
+            if (engine.Schedules.IsRetryTooLate(seq, rules, untilMs, pauseMs))
             {
                 break;
             }

@@ -47,7 +47,7 @@ internal sealed class JobOriginReader(Replica node)
 
         var key = node.Host.Read(static engine => engine.HashKey);
         var number = end.OnDeadNumber > 0 ? end.OnDeadNumber : end.NumberInCluster;
-        return Encoding.UTF8.GetString(JobIds.TextOfFollowUp(key, new Engine.FollowUp(end.Seq, number, known)));
+        return Encoding.UTF8.GetString(JobIds.FollowUpIdOf(key, new Engine.FollowUp(end.Seq, number, known)));
     }
 
     // Returns the job's typical duration, based on its schedule's earlier runs if there are any and otherwise on its
@@ -55,10 +55,10 @@ internal sealed class JobOriginReader(Replica node)
     private Duration? UsualRunTimeOf(in JobRecord job, uint queue)
     {
         var schedule = job.Occurrence?.Schedule ?? 0;
-        var usualMs = schedule == 0 ? 0 : node.Host.Read(engine => engine.Schedules.Find(schedule))?.UsualRunMs ?? 0;
+        var usualMs = schedule == 0 ? 0 : node.Host.Read(engine => engine.Schedules.Find(schedule))?.TypicalRunMs ?? 0;
         return usualMs > 0
             ? Times.ToDuration(usualMs)
             : DrainRateEstimate.ToDuration(
-                node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, queue).UsualRunUs));
+                node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, queue).TypicalRunUs));
     }
 }

@@ -48,7 +48,7 @@ internal sealed class JobWaitReason(Replica node)
             V1.AttemptOutcome.Unsupported when last.Error.Length > 0 =>
                 $"{NameOf(last.Worker)} released it: {ErrorFingerprinter.Quote(last.Error)} It will be offered again "
                 + $"{when}.",
-            V1.AttemptOutcome.Unsupported => OfUnknownType(job, last.Worker, run.Queue, when),
+            V1.AttemptOutcome.Unsupported => UnsupportedType(job, last.Worker, run.Queue, when),
             V1.AttemptOutcome.Snoozed => $"Its handler snoozed it. It runs again {when}. {runNow}",
             V1.AttemptOutcome.Failed or V1.AttemptOutcome.WorkerLost
                 or V1.AttemptOutcome.TimedOut when run.Attempts > 0 =>
@@ -62,7 +62,7 @@ internal sealed class JobWaitReason(Replica node)
     private string NoWorker(Job job, uint queue) => node.Runtime.WorkersOf(queue, 1).Count > 0 ? ""
         : $" {WaitReasons.NoWorker(job.Spec.Queue)}";
 
-    private string OfUnknownType(Job job, string worker, uint queue, string when)
+    private string UnsupportedType(Job job, string worker, uint queue, string when)
     {
         var (type, name) = (job.Spec.Type, job.Spec.Queue);
         var workers = node.Runtime.WorkersOf(queue, WorkersMax);
@@ -77,7 +77,7 @@ internal sealed class JobWaitReason(Replica node)
     private string OfReady(Job job, long seq, uint queue, RelativeTimes times)
     {
         var (hold, limits) =
-            node.Host.Read(engine => (engine.Queues.HoldOf(seq, queue), engine.Queues.Get(queue).Limits));
+            node.Host.Read(engine => (engine.Queues.BlockerOf(seq, queue), engine.Queues.Get(queue).Limits));
         var reason = new QueueWaitReason(job.Namespace, job.Spec.Queue, times);
         return reason.OfHold(in hold, limits.All)
             ?? reason.OfKey(job.Spec.Key, in hold, limits.PerKey)

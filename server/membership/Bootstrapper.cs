@@ -18,9 +18,9 @@ namespace Sched.Server.Membership;
 /// </summary>
 internal sealed partial class Bootstrapper(
     LocalNode node, NodeStatus status, DataDirectory directory, RaftNode raft, PeerTable peers,
-    NodeReportBuilder reports, MemberDiscovery search, DuplicateNodeDetector copies) : IDisposable
+    NodeReportBuilder reports, MemberDiscovery discovery, DuplicateNodeDetector duplicates) : IDisposable
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
@@ -75,10 +75,10 @@ internal sealed partial class Bootstrapper(
             // A node whose settings name no other member cannot announce itself, so the commands need its address.
             var own = node.Settings.Own;
             var target = node.Settings.Members.Count == 1 ? $"{own.Name}={own.Raft}:{own.Peer.Port}" : own.Name;
-            Log.Outside(_logger, directory.Path, target, $"{own.Name} {target}", next);
+            Log.WaitingToJoin(_logger, directory.Path, target, $"{own.Name} {target}", next);
         }
 
-        status.IsOutside = true;
+        status.IsWaitingToJoin = true;
         return false;
     }
 
@@ -87,15 +87,15 @@ internal sealed partial class Bootstrapper(
     /// <param name="start">Starts the log.</param>
     public async Task JoinAsync(AdmitRequest request, Func<Task> start)
     {
-        var group = Guid.Parse(request.ClusterId);
-        if (WhyNotJoin(request, group) is null)
+        var clusterId = Guid.Parse(request.ClusterId);
+        if (WhyNotJoin(request, clusterId) is null)
         {
             _isInvited = true;
         }
 
         await EnterAsync(
-            () => WhyNotJoin(request, group) is { } why ? ApiErrors.CannotJoin(request.Name, why) : null,
-            () => Join(group),
+            () => WhyNotJoin(request, clusterId) is { } why ? ApiErrors.CannotJoin(request.Name, why) : null,
+            () => Join(clusterId),
             start);
     }
 
@@ -106,9 +106,9 @@ internal sealed partial class Bootstrapper(
     /// <param name="start">Starts the log.</param>
     public async Task<bool> InitializeAsync(Func<Task> start)
     {
-        var doubtful = await search.FindNotWaitingAsync();
+        var unconfirmed = await discovery.FindNotWaitingAsync();
         return await EnterAsync(
-            () => WhyNotInitialize(doubtful) is { } why ? ApiErrors.CannotInitialize(node.Settings.Name, why) : null,
+            () => WhyNotInitialize(unconfirmed) is { } why ? ApiErrors.CannotInitialize(node.Settings.Name, why) : null,
             () => Form([node.Settings.Own.ToMember(directory.NodeId)]),
             start);
     }
@@ -123,7 +123,7 @@ internal sealed partial class Bootstrapper(
         var known = raft.Members.Select(static member => member.Name).ToArray();
         if (configured.Except(known).Any())
         {
-            Log.OtherMembers(_logger, string.Join(", ", configured), string.Join(", ", known));
+            Log.MembersDiffer(_logger, string.Join(", ", configured), string.Join(", ", known));
         }
     }
 
@@ -140,15 +140,15 @@ internal sealed partial class Bootstrapper(
                 return false;
             }
 
-            if (!status.IsOutside)
+            if (!status.IsWaitingToJoin)
             {
                 // Startup has not decided yet that this node waits. The caller retries.
-                throw ApiErrors.Outside(node.Settings.Name).ToException();
+                throw ApiErrors.WaitingToJoin(node.Settings.Name).ToException();
             }
 
             enter();
             await start();
-            status.IsOutside = false;
+            status.IsWaitingToJoin = false;
             return true;
         }
         finally
@@ -161,7 +161,7 @@ internal sealed partial class Bootstrapper(
     {
         if (node.Settings is { Bootstrap: true, IsDev: false, Members.Count: 1 })
         {
-            Log.FormedBefore(_logger, clusterId);
+            Log.AlreadyBootstrapped(_logger, clusterId);
         }
 
         if (directory.IsRestored)
@@ -176,8 +176,8 @@ internal sealed partial class Bootstrapper(
         // reject it.
         if (raft.Members.FirstOrDefault(member => member.NodeId == directory.NodeId) is { } own)
         {
-            ThrowIfOthersWouldLoseIt(own);
-            await ReturnAsync(own, stopping);
+            ThrowIfAddressesMissing(own);
+            await RejoinAsync(own, stopping);
         }
     }
 
@@ -194,26 +194,26 @@ internal sealed partial class Bootstrapper(
                 ServiceManager.NotifyReady();
             }
 
-            await Task.Delay(RetryPause, node.Time, stopping);
+            await Task.Delay(RetryDelay, node.Time, stopping);
         }
 
         status.OldClusterMember = null;
     }
 
-    private string? WhyNotInitialize(string[] doubtful) =>
+    private string? WhyNotInitialize(string[] unconfirmed) =>
         directory.ClusterId is not null ? null
         : node.Settings.Join is not null ? $"it is configured to join one. Remove --{SettingKeys.Join}"
         : directory.HasFoundCluster || Announcer.HasFoundCluster
             ? "it has found an existing cluster. Add it to that cluster, or stop that cluster and empty this node's "
                 + "directory"
         : node.Settings.Name != FirstMember ? $"only the first member by name can. Run the command on '{FirstMember}'"
-        : doubtful.Length > 0
-            ? $"these members are unreachable or not empty: {string.Join(", ", doubtful)}. They may have a cluster's "
-                + "data. Start them, and try again"
-        : IsUnset(node.Time.GetUtcNow()) ? "its clock is not set. Set it, for example with NTP"
+        : unconfirmed.Length > 0
+            ? $"these members are unreachable or not empty: {string.Join(", ", unconfirmed)}. They may have a "
+                + "cluster's data. Start them, and try again"
+        : IsClockUnset(node.Time.GetUtcNow()) ? "its clock is not set. Set it, for example with NTP"
         : null;
 
-    private string? WhyNotJoin(AdmitRequest request, Guid group)
+    private string? WhyNotJoin(AdmitRequest request, Guid clusterId)
     {
         var settings = node.Settings;
         if (request.Cluster != settings.Cluster || request.Name != settings.Name
@@ -223,7 +223,7 @@ internal sealed partial class Bootstrapper(
                 + $"is {settings.Raft}. Check name and addresses";
         }
 
-        return directory.ClusterId is { } own && own != group
+        return directory.ClusterId is { } own && own != clusterId
             ? $"it already belongs to cluster {own}. Stop it, empty its directory '{directory.Path}', and start it"
             : null;
     }
@@ -232,7 +232,7 @@ internal sealed partial class Bootstrapper(
     // has a range of only 34 years.
     private static void ThrowIfClockIsUnset(DateTimeOffset now)
     {
-        if (IsUnset(now))
+        if (IsClockUnset(now))
         {
             throw new InvalidDataException(
                 $"This machine's clock shows {now:yyyy-MM-dd}. A new cluster would count its "
@@ -240,11 +240,11 @@ internal sealed partial class Bootstrapper(
         }
     }
 
-    private static bool IsUnset(DateTimeOffset now) => now.Year is < 2026 or > 2100;
+    private static bool IsClockUnset(DateTimeOffset now) => now.Year is < 2026 or > 2100;
 
     // Throws if a member of a multi-node cluster starts with single-node settings, because its peers could not reach
     // it.
-    private void ThrowIfOthersWouldLoseIt(ClusterMember own)
+    private void ThrowIfAddressesMissing(ClusterMember own)
     {
         if (node.Settings.IsSingle && raft.Members.Count > 1 && !own.Raft.Equals(node.Settings.Raft))
         {
@@ -257,40 +257,40 @@ internal sealed partial class Bootstrapper(
 
     // Waits until no other process is using this node's ID, because two processes with one ID could vote twice. Then
     // records this node's current address.
-    private async Task ReturnAsync(ClusterMember own, CancellationToken stopping)
+    private async Task RejoinAsync(ClusterMember own, CancellationToken stopping)
     {
-        while (await FindCopyAsync(own, stopping) is { } copy)
+        while (await FindDuplicateAsync(own, stopping) is { } copy)
         {
             if (!status.IsWaitingForCopy)
             {
                 status.IsWaitingForCopy = true;
-                Log.Copied(_logger, copy);
+                Log.DuplicateFound(_logger, copy);
             }
 
-            await Task.Delay(RetryPause, node.Time, stopping);
+            await Task.Delay(RetryDelay, node.Time, stopping);
         }
 
         status.IsWaitingForCopy = false;
-        await raft.MoveMemberAsync(node.Settings.Own.ToMember(directory.NodeId));
+        await raft.UpdateAddressAsync(node.Settings.Own.ToMember(directory.NodeId));
     }
 
-    private async Task<string?> FindCopyAsync(ClusterMember own, CancellationToken stopping)
+    private async Task<string?> FindDuplicateAsync(ClusterMember own, CancellationToken stopping)
     {
-        var errors = await Task.WhenAll(peers.Others.Select(link => FindCopyAsync(link, stopping)));
+        var errors = await Task.WhenAll(peers.Others.Select(link => FindDuplicateAsync(link, stopping)));
         return errors.FirstOrDefault(static error => error is not null)
-            ?? await copies.ErrorOfOwnAsync(own, stopping);
+            ?? await duplicates.CheckSelfAsync(own, stopping);
     }
 
-    private async Task<string?> FindCopyAsync(PeerLink link, CancellationToken stopping)
+    private async Task<string?> FindDuplicateAsync(PeerLink link, CancellationToken stopping)
     {
         try
         {
             // If the member has moved, retry at its new address.
             if (!await RespondsAsync(link, stopping)
-                && await search.FindAsync(link, stopping)
+                && await discovery.FindAsync(link, stopping)
                 && peers.Find(link.Member.Name) is { } found)
             {
-                await AskAsync(found, stopping);
+                await ExchangeAsync(found, stopping);
             }
 
             return null;
@@ -305,13 +305,13 @@ internal sealed partial class Bootstrapper(
     {
         try
         {
-            return await AskAsync(link, stopping) is not null;
+            return await ExchangeAsync(link, stopping) is not null;
         }
         catch (DataDirectoryException)
         {
             // Another node may now have the member's old address, so rethrow only if the rejection came from the member
             // itself.
-            if ((await search.ProbeAsync(link.Member, stopping)).Node?.NodeId == link.Member.NodeId)
+            if ((await discovery.ProbeAsync(link.Member, stopping)).Node?.NodeId == link.Member.NodeId)
             {
                 throw;
             }
@@ -331,13 +331,13 @@ internal sealed partial class Bootstrapper(
             // Use only the responses of one round, because a node may have lost its disk since an earlier one. A
             // response under another name comes from an outdated DNS record, and counts as no response.
             var responses = Array.ConvertAll(
-                await Announcer.AskConfiguredAsync(stopping),
+                await Announcer.AnnounceOnceAsync(stopping),
                 static it => it.Report?.Name == it.Address.Name ? it : it with { Report = null });
             var formed = responses.Select(static it => it.Report)
                 .Where(static report => NodeAnnouncer.MembersIn(report).Count > 0).ToArray();
-            if (Array.Find(formed, ListsThisNode) is { } begun)
+            if (Array.Find(formed, ListsThisNode) is { } existing)
             {
-                Complete(begun);
+                CompleteBootstrap(existing);
                 return true;
             }
 
@@ -367,11 +367,11 @@ internal sealed partial class Bootstrapper(
 
     // Completes a bootstrap that other members have finished first. They list this node's ID, so this is the directory
     // that they formed the cluster with, and it has not voted yet.
-    private void Complete(NodeReport report)
+    private void CompleteBootstrap(NodeReport report)
     {
         var (members, clusterId) = (NodeAnnouncer.MembersIn(report), Guid.Parse(report.ClusterId));
         var own = node.Settings.Own.ToMember(directory.NodeId);
-        if (IdOf(members) == clusterId)
+        if (DeriveClusterId(members) == clusterId)
         {
             Form([.. members.Select(member => member.NodeId == own.NodeId ? own : member)]);
         }
@@ -386,7 +386,7 @@ internal sealed partial class Bootstrapper(
     // because it has not voted yet.
     private void Form(ClusterMember[] members)
     {
-        var clusterId = IdOf(members);
+        var clusterId = DeriveClusterId(members);
         raft.Form(members);
         directory.Form(clusterId);
         Log.Formed(_logger, clusterId, string.Join(", ", raft.Members.Select(static member => member.Name)));
@@ -442,14 +442,14 @@ internal sealed partial class Bootstrapper(
     }
 
     // Returns null if the member is unreachable or has a different name. The caller retries.
-    private async Task<NodeReport?> AskAsync(PeerLink link, CancellationToken stopping)
+    private async Task<NodeReport?> ExchangeAsync(PeerLink link, CancellationToken stopping)
     {
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limited.CancelAfter(Timeout);
         try
         {
             var report = await new PeerService.PeerServiceClient(link.Invoker).ExchangeAsync(
-                reports.Make(), cancellationToken: limited.Token);
+                reports.Build(), cancellationToken: limited.Token);
             if (peers.Rejection(report) is { } why)
             {
                 throw new DataDirectoryException($"{why} Node '{node.Settings.Name}' cannot start.");
@@ -471,7 +471,7 @@ internal sealed partial class Bootstrapper(
     }
 
     // Every member derives the cluster ID from the same names and node IDs, so no agreement protocol is needed.
-    private static Guid IdOf(IEnumerable<ClusterMember> members)
+    private static Guid DeriveClusterId(IEnumerable<ClusterMember> members)
     {
         var text = string.Join('\n', members.Select(member => $"{member.Name}={member.NodeId}").Order(
             StringComparer.Ordinal));
@@ -484,10 +484,11 @@ internal sealed partial class Bootstrapper(
             "This node is waiting to be added to a cluster because its directory {Folder} is empty. Run "
             + "'schedctl cluster add {Name}' against a member, or 'schedctl cluster replace {Replacement}' if it was "
             + "one. {Next}.")]
-        public static partial void Outside(ILogger logger, string folder, string name, string replacement, string next);
+        public static partial void WaitingToJoin(
+            ILogger logger, string folder, string name, string replacement, string next);
 
         [LoggerMessage(6, LogLevel.Error, "{Copy}")]
-        public static partial void Copied(ILogger logger, string copy);
+        public static partial void DuplicateFound(ILogger logger, string copy);
 
         [LoggerMessage(8, LogLevel.Error,
             "This restored node does not start while {Name} at {Address} runs in another cluster, because jobs would "
@@ -500,7 +501,7 @@ internal sealed partial class Bootstrapper(
         [LoggerMessage(4, LogLevel.Warning,
             "--bootstrap has no effect, because this node already belongs to cluster {Id}. Remove it from the "
             + "settings: they name no other member, so after a disk loss this node would create an empty cluster.")]
-        public static partial void FormedBefore(ILogger logger, Guid id);
+        public static partial void AlreadyBootstrapped(ILogger logger, Guid id);
 
         [LoggerMessage(2, LogLevel.Information,
             "A new cluster starts once all members are running with --bootstrap. Waiting for {Missing}.")]
@@ -511,6 +512,6 @@ internal sealed partial class Bootstrapper(
 
         [LoggerMessage(7, LogLevel.Warning,
             "--member lists {Told}, but the cluster's members are {Known}. The cluster's list takes precedence.")]
-        public static partial void OtherMembers(ILogger logger, string told, string known);
+        public static partial void MembersDiffer(ILogger logger, string told, string known);
     }
 }

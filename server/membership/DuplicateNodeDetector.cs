@@ -13,13 +13,14 @@ namespace Sched.Server.Membership;
 /// same member, which could elect two leaders. The process that the peers already know continues; the other must wait
 /// until it is gone.
 /// </summary>
-internal sealed class DuplicateNodeDetector(LocalNode node, NodeAlerts alerts, PeerTable peers, MemberDiscovery search)
+internal sealed class DuplicateNodeDetector(
+    LocalNode node, NodeAlerts alerts, PeerTable peers, MemberDiscovery discovery)
 {
     // How long the alert keeps firing after the duplicate was last seen. A waiting duplicate retries every two seconds.
-    private static readonly TimeSpan AlarmTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan AlertDuration = TimeSpan.FromSeconds(10);
 
     // One lock per node ID. Two processes may report concurrently, and only the first must be accepted.
-    private readonly ConcurrentDictionary<string, SemaphoreSlim> _asking = [];
+    private readonly ConcurrentDictionary<string, SemaphoreSlim> _nodeLocks = [];
     private long _seenAt;
 
     /// <summary>This node's previous address if the startup duplicate check timed out there; otherwise null.</summary>
@@ -29,7 +30,7 @@ internal sealed class DuplicateNodeDetector(LocalNode node, NodeAlerts alerts, P
     /// Whether the known process has priority for the node ID, in which case the given process must wait. If both are
     /// waiting, the smaller process ID wins.
     /// </summary>
-    public static bool Keeps(NodeIdentity? known, string nodeId, string process) =>
+    public static bool HasPriority(NodeIdentity? known, string nodeId, string process) =>
         known?.NodeId == nodeId
         && known.Process != process
         && (!known.IsWaiting || string.CompareOrdinal(known.Process, process) < 0);
@@ -51,13 +52,13 @@ internal sealed class DuplicateNodeDetector(LocalNode node, NodeAlerts alerts, P
 
         // Do not cancel the check if the caller gives up. Probing an unresponsive address takes several seconds, so the
         // check might otherwise never complete.
-        var asking = _asking.GetOrAdd(report.NodeId, static _ => new SemaphoreSlim(1, 1));
-        await asking.WaitAsync();
+        var nodeLock = _nodeLocks.GetOrAdd(report.NodeId, static _ => new SemaphoreSlim(1, 1));
+        await nodeLock.WaitAsync();
         try
         {
             var link = peers.Find(report.Name);
             if (link?.Report?.Process != report.Process
-                && await ErrorOfAsync(link!.Member, report, from) is { } error)
+                && await FindConflictAsync(link!.Member, report, from) is { } error)
             {
                 return error;
             }
@@ -68,7 +69,7 @@ internal sealed class DuplicateNodeDetector(LocalNode node, NodeAlerts alerts, P
         }
         finally
         {
-            asking.Release();
+            nodeLock.Release();
         }
     }
 
@@ -76,24 +77,24 @@ internal sealed class DuplicateNodeDetector(LocalNode node, NodeAlerts alerts, P
     /// Returns an error message if another process with this node's ID responds at this node's previous or configured
     /// address; otherwise null.
     /// </summary>
-    public async Task<string?> ErrorOfOwnAsync(ClusterMember before, CancellationToken token)
+    public async Task<string?> CheckSelfAsync(ClusterMember before, CancellationToken token)
     {
         var (previous, now) = (MemberAddress.Of(before), node.Settings.Own);
-        MemberAddress[] places = previous.Peer.Equals(now.Peer) ? [previous] : [previous, now];
-        var probes = await Task.WhenAll(places.Select(place => search.ProbeAsync(place, token)));
+        MemberAddress[] addresses = previous.Peer.Equals(now.Peer) ? [previous] : [previous, now];
+        var probes = await Task.WhenAll(addresses.Select(address => discovery.ProbeAsync(address, token)));
         UnverifiedAddress = probes[0].IsTimedOut ? previous : null;
-        foreach (var (place, probe) in places.Zip(probes))
+        foreach (var (address, probe) in addresses.Zip(probes))
         {
-            if (Keeps(probe.Node, node.NodeId, node.ProcessId))
+            if (HasPriority(probe.Node, node.NodeId, node.ProcessId))
             {
-                return Raise(now.Name, place, place.Raft.Equals(now.Raft) ? "here" : $"at {now.Raft}");
+                return Raise(now.Name, address, address.Raft.Equals(now.Raft) ? "here" : $"at {now.Raft}");
             }
         }
 
         return null;
     }
 
-    /// <summary>Fires the alert, or keeps it firing. <see cref="Look"/> resolves it.</summary>
+    /// <summary>Fires the alert, or keeps it firing. <see cref="ResolveIfQuiet"/> resolves it.</summary>
     public void Alert(string message)
     {
         Volatile.Write(ref _seenAt, node.Time.GetTimestamp());
@@ -101,28 +102,29 @@ internal sealed class DuplicateNodeDetector(LocalNode node, NodeAlerts alerts, P
     }
 
     /// <summary>Resolves the alert once the duplicate has not been seen for a while.</summary>
-    public void Look()
+    public void ResolveIfQuiet()
     {
-        if (node.Time.GetElapsedTime(Volatile.Read(ref _seenAt)) > AlarmTime)
+        if (node.Time.GetElapsedTime(Volatile.Read(ref _seenAt)) > AlertDuration)
         {
             alerts.Set(NodeAlerts.DuplicateNodeId, null);
         }
     }
 
-    private async Task<string?> ErrorOfAsync(MemberAddress known, NodeReport report, IPAddress? from)
+    private async Task<string?> FindConflictAsync(MemberAddress known, NodeReport report, IPAddress? from)
     {
-        var asked = MemberAddress.Of(report);
-        if (Keeps((await search.ProbeAsync(known, CancellationToken.None)).Node, report.NodeId, report.Process))
+        var reported = MemberAddress.Of(report);
+        if (HasPriority(
+            (await discovery.ProbeAsync(known, CancellationToken.None)).Node, report.NodeId, report.Process))
         {
-            return Raise(report.Name, known, asked.Raft.Equals(known.Raft) ? $"at {from}" : $"at {asked.Raft}");
+            return Raise(report.Name, known, reported.Raft.Equals(known.Raft) ? $"at {from}" : $"at {reported.Raft}");
         }
 
         // The node has moved. Record that now instead of waiting for discovery.
         if (known.NodeId.Length > 0
-            && known != asked
-            && (await search.IdentifyAsync(asked, CancellationToken.None))?.Process == report.Process)
+            && known != reported
+            && (await discovery.IdentifyAsync(reported, CancellationToken.None))?.Process == report.Process)
         {
-            await search.RememberAsync(asked);
+            await discovery.SaveAddressAsync(reported);
         }
 
         return null;

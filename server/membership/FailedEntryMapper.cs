@@ -25,11 +25,11 @@ internal static class FailedEntryMapper
     };
 
     /// <summary>Extracts a node's progress from its report.</summary>
-    public static MemberStatus StandOf(NodeReport report) => new(
+    public static MemberStatus ToStatus(NodeReport report) => new(
         report.Name, report.Build, report.AppliedIndex, report.IsLeader,
-        report.FailedEntry is { } failed ? OfReport(failed) : null);
+        report.FailedEntry is { } failed ? FromReport(failed) : null);
 
-    private static FailedEntry OfReport(FailedEntryReport report) => new()
+    private static FailedEntry FromReport(FailedEntryReport report) => new()
     {
         Index = report.Index,
         Term = report.Term,

@@ -20,7 +20,7 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<JoinRequester>();
     private PeriodicTask? _loop;
-    private string _lastResponse = "";
+    private string _lastReason = "";
 
     // Stays true once set, so that a removed node does not ask to join again.
     private bool _isMember;
@@ -29,9 +29,9 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
     {
         if (node.Settings.Join is { } join && !IsMember())
         {
-            Log.Asking(_logger, join);
+            Log.Requesting(_logger, join);
             _loop = new PeriodicTask(
-                Interval, token => IsMember() ? Task.CompletedTask : ApplyAsync(join, token), _logger);
+                Interval, token => IsMember() ? Task.CompletedTask : TryJoinAsync(join, token), _logger);
             _loop.Start();
         }
     }
@@ -40,20 +40,20 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
 
     private bool IsMember() => _isMember |= raft.Members.Any(member => member.NodeId == node.NodeId);
 
-    private async Task ApplyAsync(string join, CancellationToken token)
+    private async Task TryJoinAsync(string join, CancellationToken token)
     {
-        var answer = await AskAsync(join, token);
-        if (answer.Length > 0 && answer != _lastResponse)
+        var reason = await RequestJoinAsync(join, token);
+        if (reason.Length > 0 && reason != _lastReason)
         {
-            _lastResponse = answer;
-            Log.NotAddedYet(_logger, join, answer);
+            _lastReason = reason;
+            Log.NotAddedYet(_logger, join, reason);
         }
     }
 
     // Returns why the cluster has not added this node yet; empty while the join is in progress.
-    private async Task<string> AskAsync(string join, CancellationToken token)
+    private async Task<string> RequestJoinAsync(string join, CancellationToken token)
     {
-        if (await MemberAddress.FindEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is not { } place)
+        if (await MemberAddress.FindEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is not { } address)
         {
             return $"The host of {join} cannot be resolved.";
         }
@@ -62,8 +62,8 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
         var options = new CallOptions(cancellationToken: limit.Token);
         try
         {
-            using var any = peers.Connect(new MemberAddress("", place, place));
-            var cluster = await ClientOf(any).ListMembersAsync(new GetClusterRequest(), options);
+            using var seed = peers.Connect(new MemberAddress("", address, address));
+            var cluster = await ClientOf(seed).ListMembersAsync(new GetClusterRequest(), options);
             if (cluster.Members.FirstOrDefault(static member => member.IsLeader) is not { } leader)
             {
                 return "It has no leader.";
@@ -89,7 +89,7 @@ internal sealed partial class JoinRequester(LocalNode node, PeerTable peers, ICl
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Information, "Requesting to join the cluster at {Join}.")]
-        public static partial void Asking(ILogger logger, string join);
+        public static partial void Requesting(ILogger logger, string join);
 
         [LoggerMessage(2, LogLevel.Warning,
             "The cluster at {Join} has not added this node yet. {Why} To ask another member, change --join, or run: "

@@ -13,7 +13,7 @@ internal sealed class LeaderRoute : IDisposable
 {
     private const string SkipEntry = "/sched.v1.ClusterService/SkipEntry";
 
-    private static readonly string[] Reads = ["Get", "List", "Count", "Watch"];
+    private static readonly string[] ReadPrefixes = ["Get", "List", "Count", "Watch"];
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
@@ -23,18 +23,18 @@ internal sealed class LeaderRoute : IDisposable
     private readonly PeerTable _peers;
     private readonly IClusterView _raft;
     private readonly Lock _changeLock = new();
-    private readonly ITimer _watch;
+    private readonly ITimer _pollTimer;
     private MemberAddress? _leader;
-    private CancellationTokenSource _left = new();
-    private int _underway;
-    private bool _isWatching;
+    private CancellationTokenSource _routeChanged = new();
+    private int _inFlight;
+    private bool _isPolling;
     private Task? _search;
-    private long _askedAt;
+    private long _requestedAt;
 
     public LeaderRoute(Replica node, NodeStatus status, PeerTable peers, IClusterView raft)
     {
         (_node, _status, _peers, _raft) = (node, status, peers, raft);
-        _watch = node.Time.CreateTimer(_ => Watch(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _pollTimer = node.Time.CreateTimer(_ => Poll(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>
@@ -55,7 +55,7 @@ internal sealed class LeaderRoute : IDisposable
     public string? ServingLeader => Leader is { } name && IsServing(name) ? name : null;
 
     /// <summary>True when this node is leader, or about to be, and its disk is responsive.</summary>
-    public bool IsHere => _node.Runtime.Term >= 0 && !_status.Disk.IsHung;
+    public bool IsLocal => _node.Runtime.Term >= 0 && !_status.Disk.IsHung;
 
     /// <summary>
     /// Whether this node handles the RPC locally while it is stuck on a log entry that it cannot apply. SkipEntry is
@@ -63,16 +63,16 @@ internal sealed class LeaderRoute : IDisposable
     /// </summary>
     public bool IsServedWhileStalled(string method) => method == SkipEntry
         ? _status.Stall is not null && _raft.LeaderTerm >= 0
-        : _node.Runtime.IsStandingStill && IsRead(method);
+        : _node.Runtime.IsHalted && IsRead(method);
 
     public static bool IsRead(string method)
     {
         var name = method[(method.LastIndexOf('/') + 1)..];
-        return Array.Exists(Reads, begin => name.StartsWith(begin, StringComparison.Ordinal));
+        return Array.Exists(ReadPrefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
     }
 
     /// <summary>The time since this node last had contact with a leader.</summary>
-    public TimeSpan StateAge => _node.Runtime.SilentFor;
+    public TimeSpan StateAge => _node.Runtime.TimeWithoutLeader;
 
     /// <summary>False until this node has read its log, for example while it waits for free disk space.</summary>
     public bool HasState => _node.Host.Read(static engine => engine.IsBootstrapped);
@@ -80,7 +80,7 @@ internal sealed class LeaderRoute : IDisposable
     /// <summary>
     /// The remote leader, and a cancellation token that fires when it loses leadership; null if there is none.
     /// </summary>
-    public (PeerLink Leader, CancellationToken Left)? Look()
+    public (PeerLink Leader, CancellationToken Left)? Resolve()
     {
         var leader = _peers.Find(Leader);
         CancellationTokenSource? old = null;
@@ -90,11 +90,11 @@ internal sealed class LeaderRoute : IDisposable
             if (leader?.Member != _leader)
             {
                 _leader = leader?.Member;
-                old = _left;
-                _left = new CancellationTokenSource();
+                old = _routeChanged;
+                _routeChanged = new CancellationTokenSource();
             }
 
-            route = leader is null ? null : (leader, _left.Token);
+            route = leader is null ? null : (leader, _routeChanged.Token);
         }
 
         // Cancel outside the lock, because the cancelled requests continue synchronously.
@@ -106,37 +106,37 @@ internal sealed class LeaderRoute : IDisposable
     /// Registers a forwarded request; call this before forwarding it. This class polls for leader changes only while
     /// requests are in flight, because constant polling would account for a quarter of an idle node's CPU usage.
     /// </summary>
-    public void SetOut()
+    public void BeginForward()
     {
         lock (_changeLock)
         {
-            _underway++;
-            KeepWatching();
+            _inFlight++;
+            SchedulePoll();
         }
     }
 
     /// <summary>Unregisters a forwarded request. Call this when the request has completed.</summary>
-    public void ComeBack()
+    public void EndForward()
     {
         lock (_changeLock)
         {
-            _underway--;
+            _inFlight--;
         }
     }
 
     /// <summary>Waits briefly for an election to finish, which is faster than a client retry.</summary>
     public async Task<(PeerLink Leader, CancellationToken Left)?> WaitAsync(CancellationToken token)
     {
-        var route = Look();
-        if (IsOver(route))
+        var route = Resolve();
+        if (IsResolved(route))
         {
             return route;
         }
 
-        await SearchTogether().WaitAsync(WaitTimeout, _node.Time, token)
+        await JoinSearch().WaitAsync(WaitTimeout, _node.Time, token)
             .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
         token.ThrowIfCancellationRequested();
-        return Look();
+        return Resolve();
     }
 
     /// <summary>
@@ -157,9 +157,10 @@ internal sealed class LeaderRoute : IDisposable
     /// After a leader returns NO_LEADER, as it does during a leadership transfer, waits briefly for the route to
     /// change. Otherwise the caller would use up its retries on the same node.
     /// </summary>
-    /// <param name="left">The token from <see cref="Look"/>, which is cancelled when the route changes.</param>
-    public async Task WaitUntilLeftAsync(CancellationToken left) => await Task.Delay(WaitTimeout, _node.Time, left)
-        .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+    /// <param name="routeChanged">The token from <see cref="Resolve"/>, cancelled when the route changes.</param>
+    public async Task WaitForChangeAsync(CancellationToken routeChanged) =>
+        await Task.Delay(WaitTimeout, _node.Time, routeChanged)
+            .ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
 
     /// <summary>Opens a separate connection to the leader. The caller disposes it.</summary>
     public PeerLink Connect(PeerLink leader) => _peers.Connect(leader.Member);
@@ -185,7 +186,7 @@ internal sealed class LeaderRoute : IDisposable
         ];
         return _status switch
         {
-            { IsOutside: true } => ApiErrors.Outside(name),
+            { IsWaitingToJoin: true } => ApiErrors.Outside(name),
             { OldClusterMember: { } old } => ApiErrors.WaitsForOldCluster(name, old),
             { Stall: { } error } => error,
             { Disk.IsHung: true } => ApiErrors.DiskHung(name),
@@ -200,8 +201,8 @@ internal sealed class LeaderRoute : IDisposable
 
     public void Dispose()
     {
-        _watch.Dispose();
-        _left.Dispose();
+        _pollTimer.Dispose();
+        _routeChanged.Dispose();
     }
 
     private bool IsServing(string leader)
@@ -218,15 +219,15 @@ internal sealed class LeaderRoute : IDisposable
             || (_node.Host.AppliedTerm == term && _node.Host.AppliedIndex > (report?.AppliedIndex ?? 0));
     }
 
-    private bool IsOver((PeerLink, CancellationToken)? route) => route is not null || IsHere || _status.IsStopping;
+    private bool IsResolved((PeerLink, CancellationToken)? route) => route is not null || IsLocal || _status.IsStopping;
 
     // Returns a task, shared by all callers, that polls for a leader. It is shared because thousands of workers may be
     // waiting when the leader is lost.
-    private Task SearchTogether()
+    private Task JoinSearch()
     {
         lock (_changeLock)
         {
-            _askedAt = _node.Time.GetTimestamp();
+            _requestedAt = _node.Time.GetTimestamp();
             return _search ??= SearchAsync();
         }
     }
@@ -237,10 +238,10 @@ internal sealed class LeaderRoute : IDisposable
         while (true)
         {
             await Task.Delay(Interval, _node.Time);
-            var isOver = IsOver(Look());
+            var isResolved = IsResolved(Resolve());
             lock (_changeLock)
             {
-                if (isOver || _node.Time.GetElapsedTime(_askedAt) > WaitTimeout)
+                if (isResolved || _node.Time.GetElapsedTime(_requestedAt) > WaitTimeout)
                 {
                     _search = null;
                     return;
@@ -249,24 +250,24 @@ internal sealed class LeaderRoute : IDisposable
         }
     }
 
-    private void Watch()
+    private void Poll()
     {
-        Look();
+        Resolve();
         lock (_changeLock)
         {
-            _isWatching = false;
-            KeepWatching();
+            _isPolling = false;
+            SchedulePoll();
         }
     }
 
     // Arms the leader-change timer while requests are in flight. The timer is left to expire after the last request,
     // because starting and stopping it per request would keep waking the timer thread.
-    private void KeepWatching()
+    private void SchedulePoll()
     {
-        if (_underway > 0 && !_isWatching)
+        if (_inFlight > 0 && !_isPolling)
         {
-            _isWatching = true;
-            _watch.Change(Interval * 5, Timeout.InfiniteTimeSpan);
+            _isPolling = true;
+            _pollTimer.Change(Interval * 5, Timeout.InfiniteTimeSpan);
         }
     }
 }

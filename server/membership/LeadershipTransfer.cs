@@ -16,7 +16,7 @@ internal sealed partial class LeadershipTransfer(
     LocalNode node, NodeAlerts alerts, PeerTable peers, IClusterLog raft, NodeReportBuilder reports)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
     // The transferee's disk must have responded within this time. If all disks hang together, as on shared storage, a
     // transfer would not help.
@@ -28,10 +28,10 @@ internal sealed partial class LeadershipTransfer(
 
     // The minimum time between two step-downs. It prevents leadership from flapping when all nodes share the same slow
     // or full storage.
-    private static readonly TimeSpan FleePause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StepDownInterval = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<LeadershipTransfer>();
-    private long? _fledAt;
+    private long? _steppedDownAt;
     private bool _isWithoutTransferee;
 
     // How long a transfer may take: two election timeouts, because the transferee campaigns only after its own timeout
@@ -43,10 +43,10 @@ internal sealed partial class LeadershipTransfer(
     /// </summary>
     public async Task StepDownAsync(Func<bool>? isNeeded, CancellationToken token)
     {
-        if (!(_fledAt is { } at && node.Time.GetElapsedTime(at) < FleePause)
+        if (!(_steppedDownAt is { } at && node.Time.GetElapsedTime(at) < StepDownInterval)
             && await RunAsync(null, token, isNeeded) is not null)
         {
-            _fledAt = node.Time.GetTimestamp();
+            _steppedDownAt = node.Time.GetTimestamp();
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed partial class LeadershipTransfer(
     {
         // First find a member that is almost up to date, so that proposals do not wait for an unreachable member.
         var transferee = await FindTransfereeAsync(name, EntriesBehindMax, token);
-        using var hold = raft.PauseProposals();
+        using var pause = raft.PauseProposals();
         transferee = transferee is null ? null : await FindTransfereeAsync(name, entriesBehind: 0, token);
         if (transferee is null)
         {
@@ -86,16 +86,16 @@ internal sealed partial class LeadershipTransfer(
         }
 
         _isWithoutTransferee = false;
-        Log.HandingOver(_logger, transferee.Member.Name);
+        Log.Transferring(_logger, transferee.Member.Name);
 
         // Suspend the candidacy of all other members. The transferee gets a zero-length suspension, which resets its
         // election timer in case it has backed off.
         await Task.WhenAll(peers.Others.Select(
-            link => AskToSuspendCandidacyAsync(link, link == transferee ? TimeSpan.Zero : ElectionMax, token)));
+            link => RequestSuspensionAsync(link, link == transferee ? TimeSpan.Zero : ElectionMax, token)));
         await raft.SuspendCandidacyAsync(token);
         try
         {
-            return await HoldsAsync(() => transferee.Member.Name == raft.Leader, ElectionMax, token)
+            return await WaitUntilAsync(() => transferee.Member.Name == raft.Leader, ElectionMax, token)
                 ? transferee.Member.Name
                 : null;
         }
@@ -103,7 +103,8 @@ internal sealed partial class LeadershipTransfer(
         {
             // Bound the wait, because this call blocks for as long as this node's disk is hung.
             await Task.WhenAny(
-                raft.StandAgainAsync(CancellationToken.None), Task.Delay(Timeout, node.Time, CancellationToken.None));
+                raft.ResumeCandidacyAsync(CancellationToken.None),
+                Task.Delay(Timeout, node.Time, CancellationToken.None));
         }
     }
 
@@ -123,12 +124,13 @@ internal sealed partial class LeadershipTransfer(
     private async Task<PeerLink?> FindTransfereeAsync(string? name, long entriesBehind, CancellationToken token)
     {
         PeerLink? transferee = null;
-        await HoldsAsync(
+        await WaitUntilAsync(
             async () =>
             {
                 var links = peers.Others.Where(link => name is null || link.Member.Name == name).ToArray();
-                var answers = await Task.WhenAll(links.Select(link => link.AskAsync(reports.Make(), Timeout, token)));
-                transferee = links.Zip(answers)
+                var responses = await Task.WhenAll(
+                    links.Select(link => link.ExchangeAsync(reports.Build(), Timeout, token)));
+                transferee = links.Zip(responses)
                     .Where(pair => CanLead(pair.Second) && pair.Second!.LastIndex >= raft.LastIndex - entriesBehind)
                     .OrderBy(static pair => IsStoreCorrupt(pair.Second!)).FirstOrDefault().First;
                 return transferee is not null;
@@ -149,7 +151,7 @@ internal sealed partial class LeadershipTransfer(
     }
 
     // Failures are only logged, because an unreachable member will not win an election soon anyway.
-    private async Task AskToSuspendCandidacyAsync(PeerLink link, TimeSpan time, CancellationToken token)
+    private async Task RequestSuspensionAsync(PeerLink link, TimeSpan time, CancellationToken token)
     {
         using var limit = new CallTimeout(Timeout, node.Time, token);
         try
@@ -159,24 +161,24 @@ internal sealed partial class LeadershipTransfer(
         }
         catch (RpcException e)
         {
-            Log.Deaf(_logger, link.Member.Name, e.Status.Detail);
+            Log.SuspendFailed(_logger, link.Member.Name, e.Status.Detail);
         }
     }
 
-    private Task<bool> HoldsAsync(Func<bool> condition, TimeSpan timeout, CancellationToken token) =>
-        HoldsAsync(() => Task.FromResult(condition()), timeout, token);
+    private Task<bool> WaitUntilAsync(Func<bool> condition, TimeSpan timeout, CancellationToken token) =>
+        WaitUntilAsync(() => Task.FromResult(condition()), timeout, token);
 
-    private async Task<bool> HoldsAsync(Func<Task<bool>> condition, TimeSpan timeout, CancellationToken token)
+    private async Task<bool> WaitUntilAsync(Func<Task<bool>> condition, TimeSpan timeout, CancellationToken token)
     {
-        var begun = node.Time.GetTimestamp();
+        var startedAt = node.Time.GetTimestamp();
         while (!await condition())
         {
-            if (node.Time.GetElapsedTime(begun) > timeout)
+            if (node.Time.GetElapsedTime(startedAt) > timeout)
             {
                 return false;
             }
 
-            await Task.Delay(Look, node.Time, token);
+            await Task.Delay(PollInterval, node.Time, token);
         }
 
         return true;
@@ -185,13 +187,13 @@ internal sealed partial class LeadershipTransfer(
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Information, "Transferring leadership to {Transferee}.")]
-        public static partial void HandingOver(ILogger logger, string transferee);
+        public static partial void Transferring(ILogger logger, string transferee);
 
         [LoggerMessage(2, LogLevel.Warning,
             "This node remains leader: no other member has the whole log and a responsive disk.")]
         public static partial void NoTransferee(ILogger logger);
 
         [LoggerMessage(3, LogLevel.Information, "Node {Name} could not be asked to suspend its candidacy: {Why}")]
-        public static partial void Deaf(ILogger logger, string name, string why);
+        public static partial void SuspendFailed(ILogger logger, string name, string why);
     }
 }

@@ -8,12 +8,12 @@ using Sched.V1;
 namespace Sched.Server.Membership;
 
 /// <summary>This node's side of the membership protocol. It acts on the other members' reports and requests.</summary>
-/// <param name="copies">Detects cloned data directories; null if the node has no data directory.</param>
+/// <param name="duplicates">Detects cloned data directories; null if the node has no data directory.</param>
 /// <param name="join">Makes this node join a cluster.</param>
 /// <param name="retire">Retires the data directory of this node after its removal, with a reason.</param>
 internal sealed class LocalMember(
-    LocalNode self, Replica node, NodeStatus status, PeerTable peers, IClusterLog raft, DuplicateNodeDetector? copies,
-    Func<AdmitRequest, Task> join, Action<string> retire)
+    LocalNode self, Replica node, NodeStatus status, PeerTable peers, IClusterLog raft,
+    DuplicateNodeDetector? duplicates, Func<AdmitRequest, Task> join, Action<string> retire)
 {
     // The longest time for which a peer may stop this node from standing for election: twice the maximum duration of an
     // election.
@@ -23,20 +23,20 @@ internal sealed class LocalMember(
 
     private readonly PeerAccess _access = new(self, peers, raft);
 
-    public bool IsOutside => status.IsOutside;
+    public bool IsWaitingToJoin => status.IsWaitingToJoin;
 
     /// <summary>True once this node's own member list contains it.</summary>
     public bool IsListed => raft.Members.Any(member => member.NodeId == self.NodeId);
 
     /// <summary>True while this node has no leader and cannot reach one of the members that it knows.</summary>
-    public bool IsCutOff => raft.Leader is null && peers.Unreachable().Count > 0;
+    public bool IsIsolated => raft.Leader is null && peers.Unreachable().Count > 0;
 
     public NodeIdentity Identity => new()
     {
         NodeId = self.NodeId,
         Process = self.ProcessId,
         IsWaiting = status.IsWaitingForCopy,
-        PendingName = status.IsOutside ? self.Settings.Name : "",
+        PendingName = status.IsWaitingToJoin ? self.Settings.Name : "",
     };
 
     public Task JoinAsync(AdmitRequest request) => join(request);
@@ -69,22 +69,22 @@ internal sealed class LocalMember(
             peers.LastCaller = report;
         }
 
-        if (copies is null)
+        if (duplicates is null)
         {
             peers.Find(report.Name)?.Receive(report);
         }
-        else if (await copies.CheckReportAsync(report, from) is { } copied)
+        else if (await duplicates.CheckReportAsync(report, from) is { } duplicate)
         {
-            throw new RpcException(new Status(StatusCode.AlreadyExists, copied));
+            throw new RpcException(new Status(StatusCode.AlreadyExists, duplicate));
         }
 
-        ReportedClusterTime.Take(node, report);
+        ReportedClusterTime.Record(node, report);
     }
 
     /// <summary>Records the address of a node that is waiting to become a member.</summary>
     public void RecordWaiting(NodeReport report, PeerCertificate? certificate)
     {
-        if (peers.Mismatch(report) is null && !raft.IsDismissed(report.NodeId))
+        if (peers.Mismatch(report) is null && !raft.IsRemoved(report.NodeId))
         {
             // Auto-replace adds a node that reports having been admitted, so do not believe a removed node.
             peers.RecordWaiting(
@@ -97,7 +97,7 @@ internal sealed class LocalMember(
     public ApiError? JoinError(string name, PeerCertificate? certificate) => certificate switch
     {
         null when node.Settings.NeedsTokens => AuthErrors.TokenRequired(),
-        { IsOfSecret: false } when !certificate.Names.Contains(name) =>
+        { IsFromSecret: false } when !certificate.Names.Contains(name) =>
             ApiErrors.CannotJoin(name, $"its certificate is for {certificate}. It must name the node"),
         _ when _access.HasRemovedName(certificate) => ApiErrors.CannotJoin(
             name, $"its certificate names a removed node. An administrator can add it: schedctl cluster add {name}"),
@@ -107,7 +107,7 @@ internal sealed class LocalMember(
     /// <summary>Adopts the cluster time and the member list from the report in a peer's response.</summary>
     public Task FollowAsync(NodeReport report)
     {
-        ReportedClusterTime.Take(node, report);
+        ReportedClusterTime.Record(node, report);
         return AdoptMembersAsync(report);
     }
 
@@ -120,10 +120,10 @@ internal sealed class LocalMember(
             ClusterId = peers.ClusterId()?.ToString() ?? "",
             MembersVersion = version,
             IsListed = raft.Members.Any(member => member.NodeId == nodeId),
-            IsRemoved = raft.IsDismissed(nodeId),
+            IsRemoved = raft.IsRemoved(nodeId),
         };
-        var users = (IsListed ? 1 : 0) + peers.Others.Count(link => link.Report?.MembersVersion >= version);
-        response.IsListSettled = users > peers.Members.Count / 2 && raft.MembersVersion == version;
+        var adopters = (IsListed ? 1 : 0) + peers.Others.Count(link => link.Report?.MembersVersion >= version);
+        response.IsListSettled = adopters > peers.Members.Count / 2 && raft.MembersVersion == version;
         return response;
     }
 
@@ -162,7 +162,7 @@ internal sealed class LocalMember(
         if (!status.Disk.IsOutOfSpace)
         {
             await raft.SuspendCandidacyAsync(token);
-            _ = StandAgainAsync(TimeSpan.FromMilliseconds(Math.Clamp(forMs, 0, SuspendCandidacyMsMax)));
+            _ = ResumeCandidacyAsync(TimeSpan.FromMilliseconds(Math.Clamp(forMs, 0, SuspendCandidacyMsMax)));
         }
     }
 
@@ -171,40 +171,40 @@ internal sealed class LocalMember(
     // could not vote for a new member, which might prevent any election.
     private async Task AdoptMembersAsync(NodeReport report)
     {
-        var isOurs = report.ClusterId.Length > 0 && report.ClusterId == peers.ClusterId()?.ToString();
+        var isSameCluster = report.ClusterId.Length > 0 && report.ClusterId == peers.ClusterId()?.ToString();
 
         // Older server versions report only the member list's version number, without the list itself.
         var isNewer = report.MembersVersion > raft.MembersVersion && !report.MemberList.IsEmpty;
 
         // Skip this while the disk is hung, because adopting the list writes to disk and would block the exchange of
         // status reports.
-        if (isOurs && isNewer && !status.Disk.IsHung && raft.Leader is null)
+        if (isSameCluster && isNewer && !status.Disk.IsHung && raft.Leader is null)
         {
-            await raft.TakeMembersAsync(report.MemberList.Memory, report.MembersVersion);
+            await raft.AdoptMembersAsync(report.MemberList.Memory, report.MembersVersion);
         }
     }
 
     // A sender with a newer member list may have been added while this node was away, so it is not checked against this
     // node's list. Otherwise it could not restart while this node downloads a checkpoint.
     private string? RejectionOf(NodeReport report) =>
-        raft.IsDismissed(report.NodeId) ? $"Node '{report.Name}' was removed from its cluster."
+        raft.IsRemoved(report.NodeId) ? $"Node '{report.Name}' was removed from its cluster."
         : report.MembersVersion > raft.MembersVersion ? peers.Mismatch(report)
         : peers.Rejection(report);
 
     private async Task<bool> RetireIfConfirmedAsync(IEnumerable<Task<bool>> confirmations)
     {
-        var asked = confirmations.ToList();
-        while (asked.Count > 0)
+        var pending = confirmations.ToList();
+        while (pending.Count > 0)
         {
             // Do not wait for unreachable members once one member has confirmed.
-            var answered = await Task.WhenAny(asked);
-            if (await answered)
+            var completed = await Task.WhenAny(pending);
+            if (await completed)
             {
                 retire("This node was removed from its cluster.");
                 return true;
             }
 
-            asked.Remove(answered);
+            pending.Remove(completed);
         }
 
         return false;
@@ -213,7 +213,7 @@ internal sealed class LocalMember(
     private Task<bool> ConfirmsSettledRemovalAsync(PeerLink link)
     {
         // A node that is still joining is not listed either. The list remembers only the most recent removals.
-        var wasListed = IsListed || raft.IsDismissed(self.NodeId);
+        var wasListed = IsListed || raft.IsRemoved(self.NodeId);
         return ConfirmsRemovalAsync(link, found => found.IsListSettled && (found.IsRemoved || wasListed));
     }
 
@@ -235,12 +235,12 @@ internal sealed class LocalMember(
     }
 
     // Resumes candidacy on a local timer, because the node that requested the suspension may have crashed.
-    private async Task StandAgainAsync(TimeSpan after)
+    private async Task ResumeCandidacyAsync(TimeSpan after)
     {
         await Task.Delay(after, node.Time);
         try
         {
-            await raft.StandAgainAsync(CancellationToken.None);
+            await raft.ResumeCandidacyAsync(CancellationToken.None);
         }
         catch (ObjectDisposedException)
         {

@@ -25,7 +25,7 @@ internal sealed partial class MemberChanges(
     private static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(250);
 
     // A member whose disk has not completed a write for longer than this does not count toward the remaining quorum.
     private static readonly TimeSpan DiskSilenceMax = TimeSpan.FromSeconds(2);
@@ -45,19 +45,19 @@ internal sealed partial class MemberChanges(
     private (string Name, string ReplacedNodeId)? _replacement;
 
     /// <summary>The name of the node that is being added; null if there is none. Use this on the scheduler.</summary>
-    public string? Adding => _joining is { Ended.IsCompleted: false } joining ? joining.Member.Name : null;
+    public string? Adding => _joining is { Completion.IsCompleted: false } joining ? joining.Member.Name : null;
 
     private string? Changing => Adding ?? _leaving;
 
     /// <summary>The nodes that are waiting to become members, except for recently removed ones.</summary>
     public IEnumerable<WaitingNodes.Entry> Waiting =>
-        peers.Waiting.Where(waiting => !raft.IsDismissed(waiting.Address.NodeId));
+        peers.Waiting.Where(waiting => !raft.IsRemoved(waiting.Address.NodeId));
 
     /// <summary>Like <see cref="AddAsync"/>, at the address that the waiting node of this name has reported.</summary>
     public async Task<MemberChange> AddWaitingAsync(
         string name, string replaces, string caller, CancellationToken token)
     {
-        var known = await FindListedAsync(name, token);
+        var known = await FindMemberAsync(name, token);
         TrackReplacement(name, replaces, isListed: known is not null);
         if (Adding == name)
         {
@@ -79,7 +79,7 @@ internal sealed partial class MemberChanges(
                 : null);
         }
 
-        return new MemberChange { IsDone = await DoMostGoByListAsync() };
+        return new MemberChange { IsDone = await HasQuorumAdoptedAsync() };
     }
 
     /// <summary>Starts to add a node, or returns the progress. Call this on the scheduler.</summary>
@@ -92,25 +92,25 @@ internal sealed partial class MemberChanges(
     public async Task<MemberChange> AddAsync(
         MemberAddress member, string replaces, string caller, CancellationToken token)
     {
-        var known = await FindListedAsync(member.Name, token);
+        var known = await FindMemberAsync(member.Name, token);
         TrackReplacement(member.Name, replaces, isListed: known is not null);
         if (known is not null
             && (replaces != known.Name || (known with { NodeId = "" } == member && await IsRunningAsync(known))))
         {
-            await ThrowIfOtherAsync(known, member);
+            await ThrowIfDifferentAsync(known, member);
 
             // Report the change as done only once a majority uses the new member list. Until then, a crash of this node
             // could leave the others without a quorum under the old list.
-            return new MemberChange { IsDone = await DoMostGoByListAsync() };
+            return new MemberChange { IsDone = await HasQuorumAdoptedAsync() };
         }
 
-        if (_joining is { Ended.IsCompleted: true } last)
+        if (_joining is { Completion.IsCompleted: true } last)
         {
             _joining = null;
-            if (last.Member == member && last.Ended.IsFaulted)
+            if (last.Member == member && last.Completion.IsFaulted)
             {
                 // Rethrow the previous attempt's error once. The next request starts a new attempt.
-                await last.Ended;
+                await last.Completion;
             }
         }
 
@@ -119,7 +119,7 @@ internal sealed partial class MemberChanges(
             throw ApiErrors.ChangeInProgress(other).ToException();
         }
 
-        _joining ??= Begin(member, replaces, caller);
+        _joining ??= StartJoin(member, replaces, caller);
         return _joining.ToMessage();
     }
 
@@ -137,18 +137,18 @@ internal sealed partial class MemberChanges(
         }
 
         // The removal continues even if the caller cancels the request.
-        await TakeOutAsync(member, caller).WaitAsync(token);
+        await RunRemovalAsync(member, caller).WaitAsync(token);
         return new MemberChange { IsDone = true };
     }
 
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();
-        await (_joining?.Ended ?? Task.CompletedTask).ContinueWith(static _ => { }, TaskScheduler.Default);
+        await (_joining?.Completion ?? Task.CompletedTask).ContinueWith(static _ => { }, TaskScheduler.Default);
         _stopping.Dispose();
     }
 
-    private async Task<MemberAddress?> FindListedAsync(string name, CancellationToken token)
+    private async Task<MemberAddress?> FindMemberAsync(string name, CancellationToken token)
     {
         await runtime.BarrierAsync(token);
         return peers.Members.FirstOrDefault(known => known.Name == name);
@@ -181,7 +181,7 @@ internal sealed partial class MemberChanges(
     // Throws unless the request matches the existing member exactly. Adding the same member again is allowed, because
     // the first response may have been lost. A node with a new data directory does not match: it has lost its votes and
     // log, and must be replaced.
-    private async Task ThrowIfOtherAsync(MemberAddress known, MemberAddress member)
+    private async Task ThrowIfDifferentAsync(MemberAddress known, MemberAddress member)
     {
         if (known with { NodeId = "" } != member)
         {
@@ -197,7 +197,7 @@ internal sealed partial class MemberChanges(
         }
     }
 
-    private async Task ThrowIfNeededAsync(string leaving)
+    private async Task ThrowIfQuorumAtRiskAsync(string leaving)
     {
         var start = node.Time.GetTimestamp();
         while (true)
@@ -215,15 +215,15 @@ internal sealed partial class MemberChanges(
             }
 
             // Retry, because a newly added member does not respond until it has received the new member list.
-            await Task.Delay(Pause, node.Time, _stopping.Token);
+            await Task.Delay(RetryDelay, node.Time, _stopping.Token);
         }
     }
 
     private async Task<string[]> FindUnreachableAsync(MemberAddress[] members)
     {
         var links = members.Select(member => peers.Find(member.Name)).OfType<PeerLink>().ToArray();
-        var answers = await Task.WhenAll(links.Select(AskAsync));
-        return [.. links.Zip(answers).Where(pair => !CanReplicate(pair.Second)).Select(pair => pair.First.Member.Name)];
+        var responses = await Task.WhenAll(links.Select(ExchangeAsync));
+        return [.. links.Zip(responses).Where(pair => !CanReplicate(pair.Second)).Select(it => it.First.Member.Name)];
     }
 
     // A degraded member still sends reports, and its log is not behind yet, but it acknowledges no new entries.
@@ -231,22 +231,23 @@ internal sealed partial class MemberChanges(
         && report.DiskSilentMs <= DiskSilenceMax.TotalMilliseconds
         && report.LastIndex >= raft.LastIndex - EntriesBehindMax;
 
-    private Task<NodeReport?> AskAsync(PeerLink link) => link.AskAsync(reports.Make(), Timeout, _stopping.Token);
+    private Task<NodeReport?> ExchangeAsync(PeerLink link) =>
+        link.ExchangeAsync(reports.Build(), Timeout, _stopping.Token);
 
-    private JoinProgress Begin(MemberAddress member, string replaces, string caller)
+    private JoinProgress StartJoin(MemberAddress member, string replaces, string caller)
     {
         Log.Adding(_logger, member.Name);
         var outgoing = raft.Members.FirstOrDefault(old => old.Name == replaces
             && (old.Name == member.Name || old.Raft.Equals(member.Raft) || old.Peer.Equals(member.Peer)));
         var joining = new JoinProgress(member);
-        joining.Ended = RunAsync();
+        joining.Completion = RunAsync();
         return joining;
 
         async Task RunAsync()
         {
             try
             {
-                await TakeInAsync(joining, outgoing, caller);
+                await RunJoinAsync(joining, outgoing, caller);
             }
             finally
             {
@@ -257,7 +258,7 @@ internal sealed partial class MemberChanges(
 
     // The outgoing member is removed only after the new node has been admitted and checked. The admission is on the new
     // node's disk, so the next leader can tell that an interrupted replacement is unfinished.
-    private async Task TakeInAsync(JoinProgress joining, ClusterMember? outgoing, string caller)
+    private async Task RunJoinAsync(JoinProgress joining, ClusterMember? outgoing, string caller)
     {
         var member = joining.Member;
         using var link = peers.Connect(member);
@@ -273,18 +274,18 @@ internal sealed partial class MemberChanges(
 
         // Stop if another leader has added the node in the meantime. It may have lost its data directory since, and
         // admitting it again could let it vote twice in one term.
-        while (await FindListedAsync(member.Name, _stopping.Token) is not { } known || known.NodeId == outgoing?.NodeId)
+        while (await FindMemberAsync(member.Name, _stopping.Token) is not { } known || known.NodeId == outgoing?.NodeId)
         {
             var report = await AdmitAsync(client, request);
             if (report is not null)
             {
-                ThrowIfTaken(report.NodeId, member.Name);
+                ThrowIfIdInUse(report.NodeId, member.Name);
                 ThrowIfOutdated(report, member.Name);
-                await MakeRoomAsync(outgoing, report, caller);
+                await RemoveReplacedAsync(outgoing, report, caller);
                 peers.Joining = member with { NodeId = report.NodeId };
                 lastSeenAt = node.Time.GetTimestamp();
                 RecordProgress(joining, report);
-                if (report.TotalFetchBytes == 0 && await ListAsync(member, report.NodeId))
+                if (report.TotalFetchBytes == 0 && await TryAddToRaftAsync(member, report.NodeId))
                 {
                     Log.Added(_logger, member.Name);
                     await runtime.ProposeAsync(
@@ -299,7 +300,7 @@ internal sealed partial class MemberChanges(
                         .ToException();
             }
 
-            await Task.Delay(Pause, node.Time, _stopping.Token);
+            await Task.Delay(RetryDelay, node.Time, _stopping.Token);
         }
     }
 
@@ -321,7 +322,7 @@ internal sealed partial class MemberChanges(
         }
     }
 
-    private async Task MakeRoomAsync(ClusterMember? outgoing, NodeReport incoming, string caller)
+    private async Task RemoveReplacedAsync(ClusterMember? outgoing, NodeReport incoming, string caller)
     {
         if (outgoing is null || raft.Members.All(member => member.NodeId != outgoing.NodeId))
         {
@@ -331,14 +332,14 @@ internal sealed partial class MemberChanges(
         ApiErrors.ThrowIf(incoming.NodeId == outgoing.NodeId
             ? ApiErrors.CannotJoin(incoming.Name, "it is the member to be replaced. Empty its directory first")
             : null);
-        await UnlistAsync(outgoing, caller);
-        await DismissAsync(outgoing);
+        await RemoveFromRaftAsync(outgoing, caller);
+        await NotifyRemovedAsync(outgoing);
     }
 
     // A node with another member's ID would be mistaken for that member and removed along with it.
-    private void ThrowIfTaken(string nodeId, string name)
+    private void ThrowIfIdInUse(string nodeId, string name)
     {
-        if (raft.IsDismissed(nodeId) || raft.Members.Any(member => member.NodeId == nodeId && member.Name != name))
+        if (raft.IsRemoved(nodeId) || raft.Members.Any(member => member.NodeId == nodeId && member.Name != name))
         {
             throw ApiErrors.CannotJoin(
                 name, $"its node ID, {nodeId}, belongs to another member or to a removed one. Stop it, empty its "
@@ -376,7 +377,7 @@ internal sealed partial class MemberChanges(
         }
     }
 
-    private async Task<bool> ListAsync(MemberAddress member, string nodeId)
+    private async Task<bool> TryAddToRaftAsync(MemberAddress member, string nodeId)
     {
         try
         {
@@ -391,24 +392,24 @@ internal sealed partial class MemberChanges(
         }
     }
 
-    private async Task TakeOutAsync(ClusterMember member, string caller)
+    private async Task RunRemovalAsync(ClusterMember member, string caller)
     {
         _leaving = member.Name;
         try
         {
-            await UnlistAsync(member, caller);
+            await RemoveFromRaftAsync(member, caller);
         }
         finally
         {
             _leaving = null;
         }
 
-        await DismissAsync(member);
+        await NotifyRemovedAsync(member);
     }
 
-    private async Task UnlistAsync(ClusterMember member, string caller)
+    private async Task RemoveFromRaftAsync(ClusterMember member, string caller)
     {
-        await ThrowIfNeededAsync(member.Name);
+        await ThrowIfQuorumAtRiskAsync(member.Name);
         if (member.Name == node.Settings.Name)
         {
             // Transfer leadership and let the new leader remove this node. A leader that removed itself would leave the
@@ -430,39 +431,39 @@ internal sealed partial class MemberChanges(
 
     // Notifies the removed node, which would otherwise wait for a leader forever. An unreachable node learns of its
     // removal when a member rejects it.
-    private async Task DismissAsync(ClusterMember member)
+    private async Task NotifyRemovedAsync(ClusterMember member)
     {
         using var link = peers.Connect(MemberAddress.Of(member));
         try
         {
-            await MostGoByNewListAsync(member);
+            await WaitForAdoptionAsync(member);
             using var limit = new CallTimeout(Timeout, node.Time, CancellationToken.None);
             await new PeerService.PeerServiceClient(link.Invoker).NotifyRemovedAsync(
                 new NotifyRemovedRequest { NodeId = member.NodeId }, cancellationToken: limit.Token);
         }
         catch (RpcException e)
         {
-            Log.Untold(_logger, member.Name, e.Status.Detail);
+            Log.NotifyFailed(_logger, member.Name, e.Status.Detail);
         }
     }
 
     // Waits until a majority uses the new member list. Before that, if this node crashed, members with the old list
     // might need the removed node's vote to elect a leader.
-    private async Task MostGoByNewListAsync(ClusterMember gone)
+    private async Task WaitForAdoptionAsync(ClusterMember removed)
     {
-        while (raft.Members.Any(member => member.NodeId == gone.NodeId) || !await DoMostGoByListAsync())
+        while (raft.Members.Any(member => member.NodeId == removed.NodeId) || !await HasQuorumAdoptedAsync())
         {
-            await Task.Delay(Pause, node.Time, _stopping.Token);
+            await Task.Delay(RetryDelay, node.Time, _stopping.Token);
         }
     }
 
-    private async Task<bool> DoMostGoByListAsync()
+    private async Task<bool> HasQuorumAdoptedAsync()
     {
         var version = raft.MembersVersion;
         var members = peers.Members;
         var others = members.Select(member => peers.Find(member.Name)).OfType<PeerLink>();
-        var answers = await Task.WhenAll(others.Select(AskAsync));
-        return 1 + answers.Count(report => report?.MembersVersion >= version) > members.Count / 2;
+        var responses = await Task.WhenAll(others.Select(ExchangeAsync));
+        return 1 + responses.Count(report => report?.MembersVersion >= version) > members.Count / 2;
     }
 
     /// <summary>The progress of a node that is being added.</summary>
@@ -470,7 +471,7 @@ internal sealed partial class MemberChanges(
     {
         public MemberAddress Member => member;
 
-        public Task Ended { get; set; } = Task.CompletedTask;
+        public Task Completion { get; set; } = Task.CompletedTask;
 
         public long Bytes { get; set; }
 
@@ -494,7 +495,7 @@ internal sealed partial class MemberChanges(
         public static partial void Removed(ILogger logger, string name);
 
         [LoggerMessage(3, LogLevel.Warning, "Node {Name} was removed but could not be notified: {Why}")]
-        public static partial void Untold(ILogger logger, string name, string why);
+        public static partial void NotifyFailed(ILogger logger, string name, string why);
 
         [LoggerMessage(5, LogLevel.Information, "Node {Name} is being added.")]
         public static partial void Adding(ILogger logger, string name);

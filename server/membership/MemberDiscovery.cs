@@ -21,14 +21,14 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
 
     private readonly ILogger _logger = node.Loggers.CreateLogger<MemberDiscovery>();
     private volatile IReadOnlyList<MemberAddress> _configured = node.Settings.Members;
-    private volatile Task _lookingUp = Task.CompletedTask;
+    private volatile Task _resolving = Task.CompletedTask;
 
     /// <summary>
     /// Returns the node that responds at an address within one second, or null. A busy node can take longer, so use
     /// <see cref="ProbeAsync"/> for decisions that rely on a node being absent.
     /// </summary>
-    public Task<NodeIdentity?> IdentifyAsync(MemberAddress place, CancellationToken token) =>
-        IdentifyAsync(place, Timeout, token);
+    public Task<NodeIdentity?> IdentifyAsync(MemberAddress address, CancellationToken token) =>
+        IdentifyAsync(address, Timeout, token);
 
     /// <summary>
     /// Identifies the node at an address, and retries after a timeout for up to six seconds in total.
@@ -36,12 +36,12 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
     /// <returns>
     /// The node, or null. If <c>IsTimedOut</c> is true, the result is inconclusive: a node may be running there.
     /// </returns>
-    public async Task<(NodeIdentity? Node, bool IsTimedOut)> ProbeAsync(MemberAddress place, CancellationToken token)
+    public async Task<(NodeIdentity? Node, bool IsTimedOut)> ProbeAsync(MemberAddress address, CancellationToken token)
     {
         foreach (var timeout in ProbeTimeouts)
         {
             var start = node.Time.GetTimestamp();
-            var identity = await IdentifyAsync(place, timeout, token);
+            var identity = await IdentifyAsync(address, timeout, token);
 
             // Only a fast failure, such as a refused connection, shows that no node is listening. The status code
             // cannot be used, because a connect timeout is also reported as Unavailable.
@@ -55,14 +55,14 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
     }
 
     /// <summary>Re-resolves the configured members' host names. If that is slow, returns the previous result.</summary>
-    public async Task<IReadOnlyList<MemberAddress>> LookUpAsync()
+    public async Task<IReadOnlyList<MemberAddress>> ResolveMembersAsync()
     {
-        if (_lookingUp.IsCompleted)
+        if (_resolving.IsCompleted)
         {
-            _lookingUp = ReadAsync();
+            _resolving = ReadAsync();
         }
 
-        await Task.WhenAny(_lookingUp, Task.Delay(Timeout, node.Time));
+        await Task.WhenAny(_resolving, Task.Delay(Timeout, node.Time));
         return _configured;
 
         async Task ReadAsync() => _configured = await node.Settings.FindMembersAsync();
@@ -71,8 +71,9 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
     /// <summary>Returns the other configured members that do not confirm that they are waiting to be added.</summary>
     public async Task<string[]> FindNotWaitingAsync()
     {
-        var names = await Task.WhenAll((await LookUpAsync()).Where(member => member.Name != node.Settings.Name).Select(
-            async member =>
+        var names = await Task.WhenAll((await ResolveMembersAsync())
+            .Where(member => member.Name != node.Settings.Name)
+            .Select(async member =>
                 member.IsKnown && (await IdentifyAsync(member, CancellationToken.None))?.PendingName == member.Name
                     ? null
                     : member.Name));
@@ -83,22 +84,24 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
     public async Task<bool> FindAsync(PeerLink lost, CancellationToken token)
     {
         var member = lost.Member;
-        MemberAddress[] places = [member, .. await PlacesOfAsync(member)];
-        lost.TriedAddresses = places;
-        var answers = await Task.WhenAll(places.Select(place => IdentifyAsync(place, token)));
-        if (places.Zip(answers).FirstOrDefault(pair => pair.Second?.PendingName == member.Name) is ({ } at, { } empty))
+        MemberAddress[] candidates = [member, .. await FindCandidatesAsync(member)];
+        lost.TriedAddresses = candidates;
+        var responses = await Task.WhenAll(candidates.Select(address => IdentifyAsync(address, token)));
+        if (candidates.Zip(responses).FirstOrDefault(pair => pair.Second?.PendingName == member.Name)
+            is ({ } at, { } empty))
         {
             peers.RecordWaiting(at with { NodeId = empty.NodeId }, isAdmitted: false);
         }
 
-        if (places.Zip(answers).FirstOrDefault(pair => pair.Second?.NodeId == member.NodeId).First is not { } found
+        if (candidates.Zip(responses).FirstOrDefault(pair => pair.Second?.NodeId == member.NodeId).First
+            is not { } found
             || found == member)
         {
             return false;
         }
 
-        Log.Found(_logger, member.Name, found.Peer.ToString(), member.Peer.ToString());
-        await RememberAsync(found);
+        Log.Moved(_logger, member.Name, found.Peer.ToString(), member.Peer.ToString());
+        await SaveAddressAsync(found);
         return true;
     }
 
@@ -106,12 +109,12 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
     /// Saves a member's new address. Skipped while the disk is hung, because the write would block the exchange of
     /// status reports.
     /// </summary>
-    public Task RememberAsync(MemberAddress place) =>
-        disk.IsHung ? Task.CompletedTask : raft.MoveMemberAsync(place.ToMember(place.NodeId));
+    public Task SaveAddressAsync(MemberAddress address) =>
+        disk.IsHung ? Task.CompletedTask : raft.UpdateAddressAsync(address.ToMember(address.NodeId));
 
-    private async Task<NodeIdentity?> IdentifyAsync(MemberAddress place, TimeSpan timeout, CancellationToken token)
+    private async Task<NodeIdentity?> IdentifyAsync(MemberAddress address, TimeSpan timeout, CancellationToken token)
     {
-        using var link = peers.Connect(place);
+        using var link = peers.Connect(address);
         using var limit = new CallTimeout(timeout, node.Time, token);
         try
         {
@@ -125,22 +128,22 @@ internal sealed partial class MemberDiscovery(LocalNode node, PeerTable peers, I
         }
     }
 
-    private async Task<IEnumerable<MemberAddress>> PlacesOfAsync(MemberAddress member)
+    private async Task<IEnumerable<MemberAddress>> FindCandidatesAsync(MemberAddress member)
     {
-        var told = await LookUpAsync();
+        var configured = await ResolveMembersAsync();
         var reports = peers.Others.Select(static link => link.Report).OfType<NodeReport>().ToArray();
-        return told.Where(it => it.Name == member.Name && it.IsKnown)
+        return configured.Where(it => it.Name == member.Name && it.IsKnown)
             .Concat(reports.Where(report => report.NodeId == member.NodeId).Select(MemberAddress.Of))
             .Concat(reports.SelectMany(static report => ClusterMember.ReadList(report.MemberList.Span))
                 .Where(it => it.NodeId == member.NodeId).Select(MemberAddress.Of))
-            .Select(place => place with { NodeId = member.NodeId })
-            .Where(place => place != member)
+            .Select(address => address with { NodeId = member.NodeId })
+            .Where(address => address != member)
             .Distinct();
     }
 
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Information, "Node {Name} moved to {Now} from {Before}.")]
-        public static partial void Found(ILogger logger, string name, string now, string before);
+        public static partial void Moved(ILogger logger, string name, string now, string before);
     }
 }

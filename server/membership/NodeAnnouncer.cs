@@ -13,7 +13,7 @@ namespace Sched.Server.Membership;
 /// It continues while the node catches up, because the leader or the node's address may change in the meantime.
 /// </summary>
 internal sealed partial class NodeAnnouncer(
-    LocalNode node, PeerTable peers, IClusterLog raft, NodeReportBuilder reports, MemberDiscovery search) : IMonitor
+    LocalNode node, PeerTable peers, IClusterLog raft, NodeReportBuilder reports, MemberDiscovery discovery) : IMonitor
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -49,8 +49,8 @@ internal sealed partial class NodeAnnouncer(
     }
 
     /// <summary>Sends one announcement to each other member in the settings. Call this only before starting.</summary>
-    public async Task<Response[]> AskConfiguredAsync(CancellationToken token) =>
-        await AnnounceAsync(await search.LookUpAsync(), token);
+    public async Task<Response[]> AnnounceOnceAsync(CancellationToken token) =>
+        await AnnounceAsync(await discovery.ResolveMembersAsync(), token);
 
     public async ValueTask DisposeAsync()
     {
@@ -60,7 +60,7 @@ internal sealed partial class NodeAnnouncer(
 
     // Stays true once set, so that a removed node does not offer itself again.
     private bool IsMember() => _isMember |= peers.ClusterId() is not null
-        && (raft.IsDismissed(node.NodeId) || raft.Members.Any(member => member.NodeId == node.NodeId));
+        && (raft.IsRemoved(node.NodeId) || raft.Members.Any(member => member.NodeId == node.NodeId));
 
     private async Task RunAsync(CancellationToken token)
     {
@@ -85,16 +85,16 @@ internal sealed partial class NodeAnnouncer(
     // The settings may not name the leader, so this also uses the members that other nodes have reported.
     private async Task<IEnumerable<MemberAddress>> FindTargetsAsync(CancellationToken token)
     {
-        List<MemberAddress> targets = [.. await search.LookUpAsync(), .. peers.Reported];
+        List<MemberAddress> targets = [.. await discovery.ResolveMembersAsync(), .. peers.Reported];
         if (peers.LastCaller is { } caller)
         {
             targets.Add(MemberAddress.Of(caller));
         }
 
         if (node.Settings.Join is { } join
-            && await MemberAddress.FindEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is { } place)
+            && await MemberAddress.FindEndPointAsync(join, Dns.GetHostAddressesAsync, node.Time, token) is { } address)
         {
-            targets.Add(new MemberAddress("", place, place));
+            targets.Add(new MemberAddress("", address, address));
         }
 
         return targets.Where(target => target.Name != node.Settings.Name);
@@ -104,13 +104,13 @@ internal sealed partial class NodeAnnouncer(
     {
         var others = targets.Where(target => target.Name != node.Settings.Name).ToArray();
         CloseExcept(others.Select(static target => target.Peer));
-        var own = reports.Make();
+        var own = reports.Build();
         return Task.WhenAll(others.Select(target => target.IsKnown
-            ? AskAsync(target, LinkTo(target), own, token)
+            ? SendAsync(target, LinkTo(target), own, token)
             : Task.FromResult(new Response(target, null, null))));
     }
 
-    private async Task<Response> AskAsync(MemberAddress target, PeerLink link, NodeReport own, CancellationToken token)
+    private async Task<Response> SendAsync(MemberAddress target, PeerLink link, NodeReport own, CancellationToken token)
     {
         using var limit = new CallTimeout(Timeout, node.Time, token);
         try

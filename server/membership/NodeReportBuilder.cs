@@ -31,9 +31,9 @@ internal sealed class NodeReportBuilder(
     }
 
     /// <summary>The part of the report that a non-member needs to form or join a cluster.</summary>
-    public NodeReport MakeForNonMember()
+    public NodeReport BuildForNonMember()
     {
-        var all = Make();
+        var all = Build();
         return new NodeReport
         {
             Cluster = all.Cluster,
@@ -50,12 +50,12 @@ internal sealed class NodeReportBuilder(
         };
     }
 
-    public NodeReport Make()
+    public NodeReport Build()
     {
         var (digest, digestIndex, level) = node.Host.Read(
             static engine => (engine.Digest, engine.LastIndex, engine.Level));
-        var (fetched, fetchedInAll) = raft.FetchProgress;
-        var (firstMark, marks) = node.Host.Marks.Newest;
+        var (fetched, fetchTotal) = raft.FetchProgress;
+        var (firstMark, marks) = node.Host.Digests.Newest;
         var (time, memory) = (node.Runtime.Time, status.Memory);
         return new NodeReport
         {
@@ -101,7 +101,7 @@ internal sealed class NodeReportBuilder(
             Process = self.ProcessId,
             Alerts = { status.Alerts.All },
             FetchedBytes = fetched,
-            TotalFetchBytes = fetchedInAll,
+            TotalFetchBytes = fetchTotal,
             FirstMark = firstMark,
             Marks = { marks },
             IsDiskLow = status.Disk.IsLow,

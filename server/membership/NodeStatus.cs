@@ -27,7 +27,7 @@ internal sealed class NodeStatus(NodeAlerts alerts, DiskState disk)
     public bool CannotAuthenticate { get; set; }
 
     /// <summary>True when this node does not belong to a cluster. Set by <see cref="Bootstrapper"/>.</summary>
-    public bool IsOutside { get; set; }
+    public bool IsWaitingToJoin { get; set; }
 
     /// <summary>True while this node offers to form a new cluster. Set by <see cref="Bootstrapper"/>.</summary>
     public bool IsForming { get; set; }

@@ -13,7 +13,7 @@ namespace Sched.Server.Membership;
 /// the same jobs. An unreachable node counts as stopped, because a restore usually follows the loss of the other nodes.
 /// </summary>
 internal sealed class OldClusterDetector(
-    LocalNode node, DataDirectory directory, PeerTable peers, NodeReportBuilder reports, MemberDiscovery search)
+    LocalNode node, DataDirectory directory, PeerTable peers, NodeReportBuilder reports, MemberDiscovery discovery)
 {
     // Generous for a busy node, but below the 5 s client timeout. An unreachable node fails at the connect timeout.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
@@ -28,7 +28,7 @@ internal sealed class OldClusterDetector(
     /// and any node that has taken this node for a member, because it may have joined after the backup.
     /// </summary>
     public async Task<MemberAddress?> FindAsync(CancellationToken token) =>
-        await FindAsync(await search.LookUpAsync(), peers.IsOtherCluster, token);
+        await FindAsync(await discovery.ResolveMembersAsync(), peers.IsOtherCluster, token);
 
     /// <summary>
     /// Raises an alert while a node of the previous cluster runs. A node of any other cluster does not count, because
@@ -63,7 +63,7 @@ internal sealed class OldClusterDetector(
         try
         {
             var report = await new PeerService.PeerServiceClient(link.Invoker).AnnounceAsync(
-                reports.Make(), cancellationToken: limit.Token);
+                reports.Build(), cancellationToken: limit.Token);
             return report.ClusterId;
         }
         catch (RpcException)

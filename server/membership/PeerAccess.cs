@@ -23,14 +23,14 @@ internal sealed class PeerAccess(LocalNode self, PeerTable peers, IClusterLog ra
     /// node that this node has another reason to expect.
     /// </summary>
     public bool MayUpdateMembers(PeerCertificate? certificate) =>
-        certificate is not { IsOfSecret: false } || FindMember(certificate) is not null
-        || (raft.Members.Any(member => member.NodeId == self.NodeId) || raft.IsDismissed(self.NodeId)
+        certificate is not { IsFromSecret: false } || FindMember(certificate) is not null
+        || (raft.Members.Any(member => member.NodeId == self.NodeId) || raft.IsRemoved(self.NodeId)
             ? raft.Leader is null && peers.IsConfigured(certificate) && !HasRemovedName(certificate)
             : peers.IsExpected(certificate));
 
     /// <summary>Whether an external CA has issued the certificate to a node that was removed since.</summary>
     public bool HasRemovedName(PeerCertificate? certificate) =>
-        certificate is { IsOfSecret: false } && certificate.Names.Any(raft.IsDismissedName);
+        certificate is { IsFromSecret: false } && certificate.Names.Any(raft.IsRemovedName);
 
     /// <summary>
     /// The rejection of a non-member. Its code is not FailedPrecondition, which would stop a starting node, because

@@ -22,7 +22,7 @@ internal sealed class ReadinessCheck(
         { OldClusterMember: { } name } => $"this node was restored, but {name} is still running in another cluster",
         _ when node.IsLeading => WhyBehind(raft.AppliedIndex),
         _ when route.ServingLeader is not null
-            && route.Look() is { Leader: { IsReachable: true, Report: { } report } } => WhyNotFollowing(report),
+            && route.Resolve() is { Leader: { IsReachable: true, Report: { } report } } => WhyNotFollowing(report),
         _ => route.NoLeader().Message,
     };
 

@@ -37,7 +37,7 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     public SecretEncryptor Encryptor => Keyring?.Encryptor ?? new([]);
 
     /// <summary>This node's dashboard URL; empty if it does not serve one.</summary>
-    public string OwnPage { get; init; } = "";
+    public string DashboardUrl { get; init; } = "";
 
     /// <summary>The time zone data that the cluster uses now. Call this on the scheduler.</summary>
     public ZoneData Zones => _zones.Of(Host.Read(static engine => engine.Planning.Zones));

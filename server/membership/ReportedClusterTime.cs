@@ -10,13 +10,13 @@ internal static class ReportedClusterTime
     /// Records the cluster time from a leader's report, so that this node can continue from that time if it becomes
     /// leader.
     /// </summary>
-    public static void Take(Replica node, NodeReport report)
+    public static void Record(Replica node, NodeReport report)
     {
         if (report is { IsLeader: true, ClusterTerm: > 0 })
         {
-            var told = new ClusterTime(
+            var reported = new ClusterTime(
                 report.ClusterTerm, OffsetOf(report.ClusterMs, node.Time), report.ClockRewinds);
-            node.Scheduler.Post(() => node.Runtime.ReceiveTime(told));
+            node.Scheduler.Post(() => node.Runtime.ReceiveTime(reported));
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed partial class AutoReplaceMonitor(
     public async Task CheckAsync(CancellationToken token)
     {
         // Take the node whose last failure is oldest, so that one that always fails cannot starve the others.
-        var name = FindUnfinished().Concat(peers.Empty()).MinBy(it => _failures.GetValueOrDefault(it).Number);
+        var name = FindUnfinished().Concat(peers.WithDataLoss()).MinBy(it => _failures.GetValueOrDefault(it).Number);
         if (changes.Adding is not null || name is null)
         {
             return;

@@ -15,19 +15,19 @@ internal static class ClockVote
     {
         var majority = (offsets.Count / 2) + 1;
         var known = offsets.OfType<long>().Order().ToArray();
-        long? right = null;
-        var narrowest = ClusterTime.SlightError.Ticks;
+        long? agreed = null;
+        var narrowest = ClusterTime.SkewTolerance.Ticks;
         for (var first = 0; first + majority <= known.Length; first++)
         {
             var width = known[first + majority - 1] - known[first];
             if (width <= narrowest)
             {
                 narrowest = width;
-                right = known[first];
+                agreed = known[first];
             }
         }
 
-        return right;
+        return agreed;
     }
 
     /// <summary>
@@ -35,10 +35,10 @@ internal static class ClockVote
     /// one among the clocks at or ahead of that time.
     /// </summary>
     public static ClockReading? Measure(IReadOnlyCollection<ClockReading?> clocks) =>
-        Decide([.. clocks.Select(static clock => clock?.OffsetTicks)]) is { } right
+        Decide([.. clocks.Select(static clock => clock?.OffsetTicks)]) is { } agreed
             ? new ClockReading(
-                right,
-                clocks.OfType<ClockReading>().Where(clock => clock.OffsetTicks >= right)
-                    .Min(static clock => clock.MaxOffsetTicks) - right)
+                agreed,
+                clocks.OfType<ClockReading>().Where(clock => clock.OffsetTicks >= agreed)
+                    .Min(static clock => clock.MaxOffsetTicks) - agreed)
             : null;
 }

@@ -22,21 +22,21 @@ internal sealed partial class ClusterMonitor(
     private readonly FeatureLevelMonitor _levels = new(node, peers, memberChanges);
     private readonly CancellationTokenSource _stopping = new();
     private PeriodicTask? _loop;
-    private Task _cut = Task.CompletedTask;
-    private long _ledAt;
+    private Task _truncation = Task.CompletedTask;
+    private long _leaderSeenAt;
     private bool _isReady;
 
     public required RedundancyMonitor Redundancy { get; init; }
 
     public void Start()
     {
-        _ledAt = node.Time.GetTimestamp();
+        _leaderSeenAt = node.Time.GetTimestamp();
         _loop = new PeriodicTask(
             Interval,
             _ =>
             {
-                Look();
-                return _levels.LookAsync();
+                Check();
+                return _levels.CheckAsync();
             },
             _logger);
         _loop.Start();
@@ -46,16 +46,16 @@ internal sealed partial class ClusterMonitor(
     {
         await _stopping.CancelAsync();
         await (_loop?.DisposeAsync() ?? ValueTask.CompletedTask);
-        await _cut;
+        await _truncation;
         _stopping.Dispose();
     }
 
-    private void Look()
+    private void Check()
     {
-        _checks.Run("log length", LookAtLog);
-        _checks.Run("clocks", _clocks.Look);
-        _checks.Run("leader", LookForLeader);
-        _checks.Run("members", LookAtMembers);
+        _checks.Run("log length", CheckLog);
+        _checks.Run("clocks", _clocks.Check);
+        _checks.Run("leader", CheckLeader);
+        _checks.Run("members", CheckMembers);
         _checks.Run("redundancy", Redundancy.Check);
         _checks.EndRound();
         status.Alerts.InternalErrors.ResolveIfQuiet();
@@ -68,17 +68,17 @@ internal sealed partial class ClusterMonitor(
         }
     }
 
-    private void LookAtMembers()
+    private void CheckMembers()
     {
         var isLeading = node.Runtime.IsLeading;
         status.Alerts.Set(NodeAlerts.ClusterPaused, node.Runtime.IsPaused ? ApiErrors.ClusterPaused().Message : null);
-        var unreachable = isLeading ? string.Join(", ", peers.Unreachable().Except(peers.Empty())) : "";
+        var unreachable = isLeading ? string.Join(", ", peers.Unreachable().Except(peers.WithDataLoss())) : "";
         status.Alerts.Set(NodeAlerts.MemberUnreachable, unreachable.Length == 0
             ? null
             : $"{unreachable} is unreachable.", about: unreachable);
 
         // Report one member at a time, because each needs its own replace command.
-        var empty = isLeading ? peers.Empty().FirstOrDefault() : null;
+        var empty = isLeading ? peers.WithDataLoss().FirstOrDefault() : null;
         status.Alerts.Set(
             NodeAlerts.MemberDataLost,
             empty is null
@@ -87,7 +87,7 @@ internal sealed partial class ClusterMonitor(
                 + "until you replace it.",
             about: empty);
 
-        var (lowest, member) = peers.Lowest();
+        var (lowest, member) = peers.MostLagging();
         var behind = raft.LastIndex - lowest;
         status.Alerts.Set(
             NodeAlerts.MemberLagging,
@@ -99,13 +99,13 @@ internal sealed partial class ClusterMonitor(
 
     // Whether there has been no leader for a while. The node then notifies systemd anyway. Otherwise, after a full
     // cluster stop, a script would wait for the first node and never start the others.
-    private bool IsLeaderless => node.Time.GetElapsedTime(_ledAt) >= LeaderlessMax;
+    private bool IsLeaderless => node.Time.GetElapsedTime(_leaderSeenAt) >= LeaderlessMax;
 
-    private void LookForLeader()
+    private void CheckLeader()
     {
-        if (route.ServingLeader is not null || status.IsOutside)
+        if (route.ServingLeader is not null || status.IsWaitingToJoin)
         {
-            _ledAt = node.Time.GetTimestamp();
+            _leaderSeenAt = node.Time.GetTimestamp();
         }
 
         status.Alerts.Set(
@@ -113,7 +113,7 @@ internal sealed partial class ClusterMonitor(
             IsLeaderless ? route.NoLeader().Message : null);
     }
 
-    private void LookAtLog()
+    private void CheckLog()
     {
         var max = node.Settings.LogBounds.EntriesMax;
 
@@ -123,15 +123,15 @@ internal sealed partial class ClusterMonitor(
             ? ApiErrors.LogFull(node.Settings.Name)
             : null;
         status.Alerts.Set(NodeAlerts.LogFull, rejection?.Message, rejection);
-        if (raft.RetainedEntries >= max && _cut.IsCompleted)
+        if (raft.RetainedEntries >= max && _truncation.IsCompleted)
         {
             // Force a checkpoint to truncate the log. While submissions are rejected, too few entries are appended to
             // trigger one.
-            _cut = CutAsync();
+            _truncation = TruncateLogAsync();
         }
     }
 
-    private async Task CutAsync()
+    private async Task TruncateLogAsync()
     {
         try
         {
@@ -143,7 +143,7 @@ internal sealed partial class ClusterMonitor(
         }
         catch (Exception e)
         {
-            Log.CannotCut(_logger, e);
+            Log.CannotTruncate(_logger, e);
         }
     }
 
@@ -151,6 +151,6 @@ internal sealed partial class ClusterMonitor(
     {
         [LoggerMessage(1, LogLevel.Error,
             "Could not truncate the log because a checkpoint failed. Will retry.")]
-        public static partial void CannotCut(ILogger logger, Exception error);
+        public static partial void CannotTruncate(ILogger logger, Exception error);
     }
 }

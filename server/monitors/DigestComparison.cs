@@ -8,6 +8,6 @@ internal enum DigestComparison
     Equal,
 
     /// <summary>Two peers have the same digest, and this node's digest differs.</summary>
-    Alone,
+    Outvoted,
     Disputed,
 }

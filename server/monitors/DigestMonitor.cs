@@ -18,10 +18,10 @@ internal sealed partial class DigestMonitor(
     private readonly ILogger _logger = loggers.CreateLogger<DigestMonitor>();
     private long _equalUntil;
 
-    public void Look()
+    public void Check()
     {
         var reports = peers.Others.Select(static link => link.Report).OfType<NodeReport>().ToArray();
-        var (mark, comparison) = Compare(host.Marks.Newest, reports);
+        var (mark, comparison) = Compare(host.Digests.Newest, reports);
         var index = mark * DigestHistory.Interval;
         var where = $"its state after entry {index} differs; it matched up to entry {_equalUntil}";
         switch (comparison)
@@ -29,13 +29,13 @@ internal sealed partial class DigestMonitor(
             case DigestComparison.Equal:
                 _equalUntil = Math.Max(_equalUntil, index);
                 break;
-            case DigestComparison.Alone when reports.Any(static report => report.Build != EngineHost.Build):
+            case DigestComparison.Outvoted when reports.Any(static report => report.Build != EngineHost.Build):
                 Log.Diverged(_logger, index, _equalUntil);
                 exit.StopForUpgrade(
                     $"This node's state differs from that of the other nodes, which run a different build: {where}. "
                     + "Install their version, and report this as a bug.", raft, _equalUntil);
                 break;
-            case DigestComparison.Alone:
+            case DigestComparison.Outvoted:
                 Log.Diverged(_logger, index, _equalUntil);
                 exit.Retire(
                     $"This node's state differs from that of the other nodes: {where}. Keep its directory for a bug "
@@ -60,7 +60,7 @@ internal sealed partial class DigestMonitor(
             var digests = others.Select(report => DigestAt(report, mark)).OfType<ulong>().ToArray();
             if (digests.Length > 0)
             {
-                return (mark, Check(own.Digests[i], digests));
+                return (mark, Classify(own.Digests[i], digests));
             }
         }
 
@@ -69,18 +69,18 @@ internal sealed partial class DigestMonitor(
 
     private static ulong? DigestAt(NodeReport report, long mark)
     {
-        var place = mark - report.FirstMark;
-        return place >= 0 && place < report.Marks.Count ? report.Marks[(int)place] : null;
+        var offset = mark - report.FirstMark;
+        return offset >= 0 && offset < report.Marks.Count ? report.Marks[(int)offset] : null;
     }
 
-    private static DigestComparison Check(ulong own, ulong[] others)
+    private static DigestComparison Classify(ulong own, ulong[] others)
     {
         if (others.Contains(own))
         {
             return DigestComparison.Equal;
         }
 
-        return others.Distinct().Count() < others.Length ? DigestComparison.Alone : DigestComparison.Disputed;
+        return others.Distinct().Count() < others.Length ? DigestComparison.Outvoted : DigestComparison.Disputed;
     }
 
     private static partial class Log

@@ -34,7 +34,7 @@ internal sealed partial class DiskMonitor(
     public static long CapacityOf(DiskState disk, NodeSettings settings) =>
         (disk.FreeBytes ?? long.MaxValue) - (settings.DiskReserveBytes / 2);
 
-    public PeriodicTask NewLoop() => new(Interval, LookAsync, _logger);
+    public PeriodicTask NewLoop() => new(Interval, CheckAsync, _logger);
 
     /// <summary>Waits until there is enough free space to open the log.</summary>
     public async Task WaitForSpaceAsync(CancellationToken token)
@@ -74,7 +74,7 @@ internal sealed partial class DiskMonitor(
         }
     }
 
-    private async Task LookAsync(CancellationToken token)
+    private async Task CheckAsync(CancellationToken token)
     {
         if (disk.IsOutOfSpace)
         {
@@ -84,7 +84,7 @@ internal sealed partial class DiskMonitor(
         var free = Free();
         if (free < _reserve / 4)
         {
-            Log.Leaving(_logger, free);
+            Log.SuspendingReplication(_logger, free);
             disk.IsOutOfSpace = true;
             _restart.TrySetResult(true);
             return;
@@ -92,10 +92,10 @@ internal sealed partial class DiskMonitor(
 
         if (free < _reserve / 2)
         {
-            await raft.GiveUpDownloadAsync();
+            await raft.AbortDownloadAsync();
         }
 
-        alerts.Set(NodeAlerts.NoSpaceForCheckpoint, raft.FetchObstacle);
+        alerts.Set(NodeAlerts.NoSpaceForCheckpoint, raft.FetchBlockedReason);
         disk.IsLow = _space.IsLow(free);
         if (disk.IsLow)
         {
@@ -106,7 +106,7 @@ internal sealed partial class DiskMonitor(
             alerts.End(NodeAlerts.DiskLow);
         }
 
-        LookAtMembers();
+        CheckMembers();
         if (disk.IsLow && runtime.IsLeading && peers.Others.Any(HasCapacity))
         {
             await leadershipTransfer.StepDownAsync(isNeeded: null, token);
@@ -114,7 +114,7 @@ internal sealed partial class DiskMonitor(
     }
 
     // Rejects submissions unless a majority of members is reachable and has disk space, because commits need a quorum.
-    private void LookAtMembers()
+    private void CheckMembers()
     {
         string[] low =
         [
@@ -152,6 +152,6 @@ internal sealed partial class DiskMonitor(
     {
         [LoggerMessage(1, LogLevel.Critical,
             "Only {Free} bytes are free on the disk. This node is suspending replication until space is freed.")]
-        public static partial void Leaving(ILogger logger, long free);
+        public static partial void SuspendingReplication(ILogger logger, long free);
     }
 }

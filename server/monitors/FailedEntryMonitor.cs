@@ -21,29 +21,29 @@ internal sealed partial class FailedEntryMonitor(
     private readonly ILogger _logger = loggers.CreateLogger<FailedEntryMonitor>();
     private string? _lastReported;
 
-    public PeriodicTask NewLoop() => new(Interval, LookAsync, _logger);
+    public PeriodicTask NewLoop() => new(Interval, CheckAsync, _logger);
 
-    private async Task LookAsync(CancellationToken token)
+    private async Task CheckAsync(CancellationToken token)
     {
         if (!raft.IsStopped)
         {
-            node.Runtime.IsStandingStill = false;
+            node.Runtime.IsHalted = false;
             status.Stall = null;
             status.Alerts.End(NodeAlerts.ApplyFailed);
             return;
         }
 
-        var own = reports.Make();
-        var answers = await Task.WhenAll(peers.Others.Select(link => link.AskAsync(own, Interval, token)));
-        var facts = raft.Facts(
-            FailedEntryMapper.StandOf(own), [.. answers.OfType<NodeReport>().Select(FailedEntryMapper.StandOf)]);
-        var decision = FailedEntryPolicy.Decide(facts);
-        Report(facts.Own.Failed!, decision);
-        node.Runtime.IsStandingStill = decision.Step == FailedEntryStep.StayReadOnly && facts.IsShared;
-        await FollowAsync(decision, facts.Own.Failed!.Index, token);
+        var own = reports.Build();
+        var responses = await Task.WhenAll(peers.Others.Select(link => link.ExchangeAsync(own, Interval, token)));
+        var info = raft.DescribeFailure(
+            FailedEntryMapper.ToStatus(own), [.. responses.OfType<NodeReport>().Select(FailedEntryMapper.ToStatus)]);
+        var decision = FailedEntryPolicy.Decide(info);
+        Report(info.Own.Failed!, decision);
+        node.Runtime.IsHalted = decision.Step == FailedEntryStep.StayReadOnly && info.IsSafeToRead;
+        await ExecuteAsync(decision, info.Own.Failed!.Index, token);
     }
 
-    private async Task FollowAsync(FailedEntryDecision decision, long index, CancellationToken token)
+    private async Task ExecuteAsync(FailedEntryDecision decision, long index, CancellationToken token)
     {
         switch (decision.Step)
         {
@@ -54,7 +54,7 @@ internal sealed partial class FailedEntryMonitor(
                 await leadershipTransfer.RunAsync(decision.Member, token);
                 break;
             case FailedEntryStep.TakeCheckpoint:
-                await TakeCheckpointAsync(decision.Member!, index, token);
+                await InstallCheckpointAsync(decision.Member!, index, token);
                 break;
             case FailedEntryStep.TryAgain:
                 raft.TryAgain();
@@ -62,13 +62,13 @@ internal sealed partial class FailedEntryMonitor(
         }
     }
 
-    private async Task TakeCheckpointAsync(string member, long index, CancellationToken token)
+    private async Task InstallCheckpointAsync(string member, long index, CancellationToken token)
     {
         try
         {
-            var answer = await new PeerService.PeerServiceClient(peers.Find(member)!.Invoker).OfferCheckpointAsync(
+            var response = await new PeerService.PeerServiceClient(peers.Find(member)!.Invoker).OfferCheckpointAsync(
                 new OfferCheckpointRequest { Index = index }, cancellationToken: token);
-            await raft.TakeCheckpointAsync(answer.Offer.ToByteArray(), token);
+            await raft.InstallCheckpointAsync(response.Offer.ToByteArray(), token);
         }
         catch (RpcException e)
         {
@@ -87,7 +87,7 @@ internal sealed partial class FailedEntryMonitor(
         if (_lastReported != decision.Reason)
         {
             _lastReported = decision.Reason;
-            Log.Stands(_logger, failed.Index, decision.Step, decision.Reason);
+            Log.Stalled(_logger, failed.Index, decision.Step, decision.Reason);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed partial class FailedEntryMonitor(
     {
         [LoggerMessage(1, LogLevel.Warning,
             "This node cannot apply log entry {Index}, and has stopped before it. {Step}: {Reason}")]
-        public static partial void Stands(ILogger logger, long index, FailedEntryStep step, string reason);
+        public static partial void Stalled(ILogger logger, long index, FailedEntryStep step, string reason);
 
         [LoggerMessage(2, LogLevel.Warning, "Node {Name} has no checkpoint to offer yet: {Why}")]
         public static partial void NoCheckpoint(ILogger logger, string name, string why);

@@ -37,11 +37,11 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, MemberC
     /// <summary>
     /// The newest feature level that all members support, ignoring members that have not reported yet.
     /// </summary>
-    public static int KnownTo(PeerTable members) => members.Others
+    public static int SupportedByAll(PeerTable members) => members.Others
         .Select(static link => link.Report?.NewestFeatureLevel ?? FeatureLevels.Newest).Append(FeatureLevels.Newest)
         .Min();
 
-    public Task LookAsync() => node.Scheduler.RunAsync(async () =>
+    public Task CheckAsync() => node.Scheduler.RunAsync(async () =>
     {
         // An unreachable member's last report still counts, so a brief partition changes nothing.
         var others = peers.Others;
@@ -51,17 +51,17 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, MemberC
         }
 
         var (level, next) = node.Host.Read(static engine => (engine.Level, Next(engine)));
-        var known = KnownTo(peers);
+        var supported = SupportedByAll(peers);
         var isManual = node.Settings.ManualFinalize || others.Any(static link => link.Report!.IsFinalizeManual);
-        if (Math.Max(known, level) != (next?.Level ?? level) || next?.AtMs.HasValue == isManual)
+        if (Math.Max(supported, level) != (next?.Level ?? level) || next?.AtMs.HasValue == isManual)
         {
-            var setting = Encode(known, isManual ? NoDeadline : node.Runtime.NowMs + TimeoutMs);
+            var setting = Encode(supported, isManual ? NoDeadline : node.Runtime.NowMs + TimeoutMs);
             await node.Runtime.ProposeAsync(EntryHeader.LeaderName, new PutSetting(Setting, setting));
         }
         else if (next?.AtMs <= node.Runtime.NowMs && others.All(static link => link.IsReachable)
             && memberChanges.Adding is null)
         {
-            await node.Runtime.ProposeLevelAsync(EntryHeader.LeaderName, known);
+            await node.Runtime.ProposeLevelAsync(EntryHeader.LeaderName, supported);
         }
     });
 
@@ -76,15 +76,15 @@ internal sealed class FeatureLevelMonitor(Replica node, PeerTable peers, MemberC
         var others = peers.Others;
         var newest = others.Select(static link => link.Report?.NewestFeatureLevel ?? 0).Append(FeatureLevels.Newest)
             .Max();
-        string[] left =
+        string[] outdated =
         [
             .. others.Where(link => !link.IsReachable || link.Report!.NewestFeatureLevel < newest)
                 .Select(static link => link.Member.Name),
             .. FeatureLevels.Newest < newest ? [node.Settings.Name] : Array.Empty<string>(),
         ];
-        if (left.Length > 0)
+        if (outdated.Length > 0)
         {
-            throw ApiErrors.NotUpdated(string.Join(", ", left)).ToException();
+            throw ApiErrors.NotUpdated(string.Join(", ", outdated)).ToException();
         }
 
         var applied = await node.Runtime.ProposeLevelAsync(caller, newest);

@@ -21,7 +21,7 @@ internal sealed class HangMonitor(
 
     public void Start()
     {
-        _loop = new PeriodicTask(Interval, LookAsync, node.Loggers.CreateLogger<HangMonitor>());
+        _loop = new PeriodicTask(Interval, CheckAsync, node.Loggers.CreateLogger<HangMonitor>());
         _loop.Start();
     }
 
@@ -39,7 +39,7 @@ internal sealed class HangMonitor(
     }
 
     /// <summary>Checks the disk once.</summary>
-    public async Task LookAsync(CancellationToken token)
+    public async Task CheckAsync(CancellationToken token)
     {
         status.Disk.Look();
         if (!status.Disk.IsHung)

@@ -21,23 +21,25 @@ internal static class InitialClusterTime
     /// </summary>
     public static async Task<ClusterTime?> FindAsync(Replica node, PeerTable peers, NodeReportBuilder reports)
     {
-        var own = reports.Make();
+        var own = reports.Build();
         var wall = node.Time.WallOffsetTicks();
         var others = peers.Others;
-        var answers = await Task.WhenAll(others.Select(link => link.AskAsync(own, Timeout, CancellationToken.None)));
+        var responses = await Task.WhenAll(
+            others.Select(link => link.ExchangeAsync(own, Timeout, CancellationToken.None)));
 
         // One lost message must not leave the decision to a wrong clock.
-        for (var again = 0; again < RetriesMax && IsUndecided(node, peers); again++)
+        for (var retry = 0; retry < RetriesMax && IsUndecided(node, peers); retry++)
         {
-            answers = await Task.WhenAll(others.Select(link => link.AskAsync(own, Timeout, CancellationToken.None)));
+            responses = await Task.WhenAll(
+                others.Select(link => link.ExchangeAsync(own, Timeout, CancellationToken.None)));
         }
 
-        var told = answers.OfType<NodeReport>().Append(own).MaxBy(
+        var newest = responses.OfType<NodeReport>().Append(own).MaxBy(
             static report => (report.ClockRewinds, report.ClusterTerm))!;
-        if (told.ClusterTerm > 0)
+        if (newest.ClusterTerm > 0)
         {
-            return told == own ? node.Runtime.Time : new ClusterTime(
-                told.ClusterTerm, ReportedClusterTime.OffsetOf(told.ClusterMs, node.Time), told.ClockRewinds);
+            return newest == own ? node.Runtime.Time : new ClusterTime(
+                newest.ClusterTerm, ReportedClusterTime.OffsetOf(newest.ClusterMs, node.Time), newest.ClockRewinds);
         }
 
         // Read the wall clock again in case it was adjusted during the requests, and use the earlier time so that jobs
@@ -67,7 +69,7 @@ internal static class InitialClusterTime
         }
 
         var time = Math.Max(ClockVote.Decide(offsets) ?? known.Min(), log ?? long.MinValue);
-        return time - log > ClusterTime.StepAtOnceMax.Ticks ? log : time;
+        return time - log > ClusterTime.ImmediateStepMax.Ticks ? log : time;
     }
 
     private static bool IsUndecided(Replica node, PeerTable peers) => ClockMonitor.AgreedTime(node.Time, peers) is null

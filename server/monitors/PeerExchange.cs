@@ -15,8 +15,8 @@ namespace Sched.Server.Monitors;
 /// unreachable member does not delay the rest.
 /// </summary>
 internal sealed partial class PeerExchange(
-    LocalNode node, PeerTable peers, NodeReportBuilder reports, LocalMember member, MemberDiscovery search,
-    DuplicateNodeDetector copies, DigestMonitor digests, NodeExit exit)
+    LocalNode node, PeerTable peers, NodeReportBuilder reports, LocalMember member, MemberDiscovery discovery,
+    DuplicateNodeDetector duplicates, DigestMonitor digests, NodeExit exit)
 {
     // The time between exchanges. It is kept long to save CPU: an idle node uses 1.1% of a core at a one-second
     // interval, and 1.7% at 200 ms.
@@ -33,7 +33,7 @@ internal sealed partial class PeerExchange(
 
     private async Task RunAsync(CancellationToken token)
     {
-        if (member.IsOutside)
+        if (member.IsWaitingToJoin)
         {
             // Skip the exchange until this node has joined a cluster, because the peers do not know it yet.
             return;
@@ -43,22 +43,22 @@ internal sealed partial class PeerExchange(
         await Task.WhenAll(links.Select(link => ExchangeAsync(link, token)).Append(CheckRemovalAsync()));
         foreach (var link in links)
         {
-            Look(link);
+            TrackReachability(link);
         }
 
-        digests.Look();
-        copies.Look();
+        digests.Check();
+        duplicates.ResolveIfQuiet();
     }
 
     private async Task CheckRemovalAsync()
     {
-        if (member.IsCutOff)
+        if (member.IsIsolated)
         {
-            await member.RetireIfRemovedAsync(await search.LookUpAsync());
+            await member.RetireIfRemovedAsync(await discovery.ResolveMembersAsync());
         }
     }
 
-    private void Look(PeerLink link)
+    private void TrackReachability(PeerLink link)
     {
         if (link.IsReachable != _wasReachable.GetValueOrDefault(link))
         {
@@ -71,38 +71,38 @@ internal sealed partial class PeerExchange(
     {
         if (isReachable)
         {
-            Log.Reached(_logger, link.Member.Name, link.Member.Peer.ToString());
+            Log.Reachable(_logger, link.Member.Name, link.Member.Peer.ToString());
         }
         else
         {
-            Log.Lost(_logger, link.Member.Name, link.Member.Peer.ToString());
+            Log.Unreachable(_logger, link.Member.Name, link.Member.Peer.ToString());
         }
     }
 
     private async Task ExchangeAsync(PeerLink link, CancellationToken token)
     {
-        if (!await AskAsync(link, token))
+        if (!await TryExchangeAsync(link, token))
         {
-            await search.FindAsync(link, token);
+            await discovery.FindAsync(link, token);
         }
     }
 
     // False if the member is unreachable at its address.
-    private async Task<bool> AskAsync(PeerLink link, CancellationToken token)
+    private async Task<bool> TryExchangeAsync(PeerLink link, CancellationToken token)
     {
         var client = new PeerService.PeerServiceClient(link.Invoker);
         using var limit = new CallTimeout(Timeout, node.Time, token);
-        var askedAt = node.Time.BootTicks();
+        var sentAt = node.Time.BootTicks();
         try
         {
-            var report = await client.ExchangeAsync(reports.Make(), cancellationToken: limit.Token);
+            var report = await client.ExchangeAsync(reports.Build(), cancellationToken: limit.Token);
             if (peers.Rejection(report) is not null || report.Name != link.Member.Name)
             {
-                Log.Outsider(_logger, link.Member.Peer.ToString(), link.Member.Name, report.Name, report.Cluster);
+                Log.UnexpectedNode(_logger, link.Member.Peer.ToString(), link.Member.Name, report.Name, report.Cluster);
             }
             else if (link.IsFrom(report))
             {
-                link.Clock.Record(askedAt, report.WallMs);
+                link.Clock.Record(sentAt, report.WallMs);
                 link.Receive(report);
                 await member.FollowAsync(report);
                 return true;
@@ -137,15 +137,15 @@ internal sealed partial class PeerExchange(
     private static partial class Log
     {
         [LoggerMessage(1, LogLevel.Information, "Node {Name} at {Address} is reachable.")]
-        public static partial void Reached(ILogger logger, string name, string address);
+        public static partial void Reachable(ILogger logger, string name, string address);
 
         [LoggerMessage(2, LogLevel.Warning, "Node {Name} at {Address} is unreachable.")]
-        public static partial void Lost(ILogger logger, string name, string address);
+        public static partial void Unreachable(ILogger logger, string name, string address);
 
         [LoggerMessage(3, LogLevel.Error,
             "The node at {Address} is {Found} of cluster {Cluster}, not {Expected}. Check the members' "
             + "addresses.")]
-        public static partial void Outsider(
+        public static partial void UnexpectedNode(
             ILogger logger, string address, string expected, string found, string cluster);
 
         [LoggerMessage(4, LogLevel.Error, "Node {Name} rejected this node: {Why}")]

@@ -12,7 +12,8 @@ namespace Sched.Server.Monitors;
 /// the other members detect duplicates (<see cref="PeerExchange"/>).
 /// </summary>
 internal sealed class PreviousAddressMonitor(
-    LocalNode node, PeerTable peers, MemberDiscovery search, DuplicateNodeDetector copies, NodeExit exit) : IMonitor
+    LocalNode node, PeerTable peers, MemberDiscovery discovery, DuplicateNodeDetector duplicates, NodeExit exit)
+    : IMonitor
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -26,7 +27,7 @@ internal sealed class PreviousAddressMonitor(
 
     public void Start()
     {
-        (_address, _startedAt) = (copies.UnverifiedAddress, node.Time.GetTimestamp());
+        (_address, _startedAt) = (duplicates.UnverifiedAddress, node.Time.GetTimestamp());
         if (_address is not null)
         {
             _loop = new PeriodicTask(Interval, CheckAsync, node.Loggers.CreateLogger<PreviousAddressMonitor>());
@@ -43,7 +44,7 @@ internal sealed class PreviousAddressMonitor(
             return;
         }
 
-        var (other, isTimedOut) = await search.ProbeAsync(address, token);
+        var (other, isTimedOut) = await discovery.ProbeAsync(address, token);
         if (other?.NodeId != node.NodeId || other.Process == node.ProcessId)
         {
             _address = isTimedOut ? address : null;
@@ -58,12 +59,12 @@ internal sealed class PreviousAddressMonitor(
     {
         var message = $"Two processes are serving from copies of the data directory of '{address.Name}': one at "
             + $"{address.Raft}, and this one at {node.Settings.Raft}. Stop one of them and empty its data directory.";
-        copies.Alert(message);
+        duplicates.Alert(message);
         if (node.Time.GetElapsedTime(_startedAt) < ExitWindow)
         {
             // Startup overwrote the stored address. Restore it, so that the next start also checks the old address for
             // a running copy of this node.
-            await search.RememberAsync(address);
+            await discovery.SaveAddressAsync(address);
 
             // When restarted, this node waits for the process at the previous address to stop.
             exit.FailStop(message);

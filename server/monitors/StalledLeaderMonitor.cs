@@ -43,7 +43,7 @@ internal sealed partial class StalledLeaderMonitor(
         {
             // Even if this node wins the next election too, it begins again in a new term.
             await raft.SuspendCandidacyAsync(token);
-            await raft.StandAgainAsync(token);
+            await raft.ResumeCandidacyAsync(token);
         }
     }
 

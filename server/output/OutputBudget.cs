@@ -44,7 +44,7 @@ internal sealed class OutputBudget(
             day.MeasureOnce();
         }
 
-        foreach (var day in days.All.Where(day => !MayBeSeen(day.Date.AddDays(1))).ToArray())
+        foreach (var day in days.All.Where(day => !MayBeRetained(day.Date.AddDays(1))).ToArray())
         {
             days.Delete(day);
         }
@@ -69,6 +69,6 @@ internal sealed class OutputBudget(
         return Task.CompletedTask;
     }
 
-    private bool MayBeSeen(DateTime dayEnd) => host.Read(engine => !engine.IsBootstrapped
+    private bool MayBeRetained(DateTime dayEnd) => host.Read(engine => !engine.IsBootstrapped
         || engine.Sessions.MayBeReferenced(new DateTimeOffset(dayEnd).ToUnixTimeMilliseconds() - engine.EpochUnixMs));
 }

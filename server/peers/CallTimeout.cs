@@ -7,7 +7,7 @@ namespace Sched.Server.Peers;
 internal sealed class CallTimeout : IDisposable
 {
     private readonly CancellationTokenSource _timer;
-    private readonly CancellationTokenSource _either;
+    private readonly CancellationTokenSource _linked;
 
     /// <param name="timeout">The RPC timeout.</param>
     /// <param name="time">The clock that measures the timeout.</param>
@@ -15,14 +15,14 @@ internal sealed class CallTimeout : IDisposable
     public CallTimeout(TimeSpan timeout, TimeProvider time, CancellationToken token)
     {
         _timer = new CancellationTokenSource(timeout, time);
-        _either = CancellationTokenSource.CreateLinkedTokenSource(token, _timer.Token);
+        _linked = CancellationTokenSource.CreateLinkedTokenSource(token, _timer.Token);
     }
 
-    public CancellationToken Token => _either.Token;
+    public CancellationToken Token => _linked.Token;
 
     public void Dispose()
     {
-        _either.Dispose();
+        _linked.Dispose();
         _timer.Dispose();
     }
 }

@@ -8,7 +8,7 @@ internal sealed class FileStreamer(long bytesPerSecond)
 {
     private const int ChunkBytes = 256 << 10;
 
-    private readonly IoThrottle _pace = new(bytesPerSecond);
+    private readonly IoThrottle _throttle = new(bytesPerSecond);
 
     /// <summary>Returns false if the file was truncated in the meantime.</summary>
     public async Task<bool> SendAsync(
@@ -25,8 +25,8 @@ internal sealed class FileStreamer(long bytesPerSecond)
 
             await send(bytes.AsMemory(0, read));
             position += read;
-            _pace.Add(read);
-            await Task.Delay(_pace.Wait, token);
+            _throttle.Add(read);
+            await Task.Delay(_throttle.Wait, token);
         }
 
         return true;

@@ -32,9 +32,9 @@ internal sealed class MemberClock(TimeProvider time)
     {
         get
         {
-            var known = Known();
-            return known.Max(static response => (long?)response.Lowest) is { } lowest
-                ? new ClockReading(lowest, Math.Max(0, known.Min(static response => response.Highest) - lowest))
+            var usable = UsableResponses();
+            return usable.Max(static response => (long?)response.Lowest) is { } lowest
+                ? new ClockReading(lowest, Math.Max(0, usable.Min(static response => response.Highest) - lowest))
                 : null;
         }
     }
@@ -43,16 +43,16 @@ internal sealed class MemberClock(TimeProvider time)
     /// The best estimate of the clock offset, for display only because it may be too high. It uses the midpoint of the
     /// fastest round trip, so network latency does not make the member's clock look slow.
     /// </summary>
-    public long? LikelyOffsetTicks => Known().MinBy(static response => response.Error)?.Offset;
+    public long? LikelyOffsetTicks => UsableResponses().MinBy(static response => response.Error)?.Offset;
 
-    /// <param name="askedAt">When the request was sent, on this node's boot clock, in ticks.</param>
+    /// <param name="sentAt">When the request was sent, on this node's boot clock, in ticks.</param>
     /// <param name="wallMs">The member's wall clock, in Unix milliseconds.</param>
-    public void Record(long askedAt, long wallMs)
+    public void Record(long sentAt, long wallMs)
     {
         var now = time.BootTicks();
-        var error = (now - askedAt) / 2;
+        var error = (now - sentAt) / 2;
         var lowest = (wallMs * TimeSpan.TicksPerMillisecond) - now;
-        var highest = ((wallMs + 1) * TimeSpan.TicksPerMillisecond) - askedAt;
+        var highest = ((wallMs + 1) * TimeSpan.TicksPerMillisecond) - sentAt;
         var response = new PeerResponse(now, lowest + error, error + Slack, lowest, highest);
         lock (_responsesLock)
         {
@@ -70,7 +70,7 @@ internal sealed class MemberClock(TimeProvider time)
         }
     }
 
-    private PeerResponse[] Known()
+    private PeerResponse[] UsableResponses()
     {
         lock (_responsesLock)
         {

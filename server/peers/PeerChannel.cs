@@ -56,7 +56,7 @@ internal static class PeerChannel
             var secure = new SslStream(new NetworkStream(socket, ownsSocket: true));
             await secure.AuthenticateAsClientAsync(options, token);
             var found = new PeerCertificate(tls, (X509Certificate2)secure.RemoteCertificate!);
-            return found.IsOfSecret || name.Length == 0 || found.Names.Contains(name)
+            return found.IsFromSecret || name.Length == 0 || found.Names.Contains(name)
                 ? secure
                 : throw new AuthenticationException($"The certificate at {peer} is for {found}, not for '{name}'.");
         }

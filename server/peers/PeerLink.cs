@@ -81,27 +81,27 @@ internal sealed class PeerLink : IDisposable
     /// <summary>
     /// Requests a new report from the member. Null on timeout, and if another node responds at the member's address.
     /// </summary>
-    public async Task<NodeReport?> AskAsync(NodeReport own, TimeSpan timeout, CancellationToken token)
+    public async Task<NodeReport?> ExchangeAsync(NodeReport own, TimeSpan timeout, CancellationToken token)
     {
-        var askedAt = _time.BootTicks();
-        var report = await AskAsync((peer, options) => peer.ExchangeAsync(own, options), timeout, token);
+        var sentAt = _time.BootTicks();
+        var report = await CallAsync((peer, options) => peer.ExchangeAsync(own, options), timeout, token);
         if (report is null || !IsFrom(report))
         {
             return null;
         }
 
-        Clock.Record(askedAt, report.WallMs);
+        Clock.Record(sentAt, report.WallMs);
         return report;
     }
 
     /// <summary>Identifies the node at this address, which may not be the expected member. Null on timeout.</summary>
     public Task<NodeIdentity?> IdentifyAsync(TimeSpan timeout, CancellationToken token) =>
-        AskAsync(static (peer, options) => peer.IdentifyAsync(new IdentifyRequest(), options), timeout, token);
+        CallAsync(static (peer, options) => peer.IdentifyAsync(new IdentifyRequest(), options), timeout, token);
 
     public void Dispose() => _channel?.Dispose();
 
-    private async Task<T?> AskAsync<T>(
-        Func<PeerService.PeerServiceClient, CallOptions, AsyncUnaryCall<T>> ask, TimeSpan timeout,
+    private async Task<T?> CallAsync<T>(
+        Func<PeerService.PeerServiceClient, CallOptions, AsyncUnaryCall<T>> call, TimeSpan timeout,
         CancellationToken token)
         where T : class
     {
@@ -111,7 +111,7 @@ internal sealed class PeerLink : IDisposable
             // Wait for the channel to be ready: the member may have just come back while the channel is still in
             // reconnect backoff.
             var options = new CallOptions(cancellationToken: limit.Token).WithWaitForReady();
-            return await ask(new PeerService.PeerServiceClient(Invoker), options);
+            return await call(new PeerService.PeerServiceClient(Invoker), options);
         }
         catch (RpcException)
         {

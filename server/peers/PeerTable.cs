@@ -114,7 +114,7 @@ internal sealed class PeerTable : IDisposable
     /// The member with the lowest log index, and that index. Uses an unreachable member's last report, or 0 if it never
     /// reported.
     /// </summary>
-    public (long Index, string Member) Lowest()
+    public (long Index, string Member) MostLagging()
     {
         var lowest = (Index: long.MaxValue, Member: _settings.Name);
         foreach (var link in Others)
@@ -132,7 +132,7 @@ internal sealed class PeerTable : IDisposable
     /// <summary>
     /// True if a majority of members, not counting this node, has checkpointed all log entries up to this index.
     /// </summary>
-    public bool HaveSaved(long index) => _members.Count / 2 < Others.Count(
+    public bool IsSavedByOthers(long index) => _members.Count / 2 < Others.Count(
         link => link is { IsReachable: true, Report: { } report }
             && Math.Min(report.CommitIndex, report.LastIndex - report.RetainedEntries) >= index);
 
@@ -146,7 +146,7 @@ internal sealed class PeerTable : IDisposable
         [.. Others.Where(link => !link.IsReachable).Select(link => link.Member.Name)];
 
     /// <summary>Members that have lost their disk and are running with an empty data directory.</summary>
-    public IEnumerable<string> Empty() =>
+    public IEnumerable<string> WithDataLoss() =>
         Unreachable().Intersect(Waiting.Select(static node => node.Address.Name));
 
     /// <summary>The address at which clients reach another member; null when it is unknown.</summary>

@@ -49,7 +49,7 @@ internal sealed partial class IdleCollector : IAsyncDisposable
         // Age the cache every third check, so that a job is evicted after 30 to 60 seconds.
         if (++_looks % 3 == 0)
         {
-            _jobs.DropOlder();
+            _jobs.EvictOld();
         }
 
         var allocated = GC.GetTotalAllocatedBytes();
@@ -64,8 +64,8 @@ internal sealed partial class IdleCollector : IAsyncDisposable
         {
             // Drop both generations of the job cache. This is cheap on an idle node, because few jobs will need
             // reloading from the store.
-            _jobs.DropOlder();
-            _jobs.DropOlder();
+            _jobs.EvictOld();
+            _jobs.EvictOld();
             Collect();
             Log.Collected(_logger, before >> 20, GC.GetTotalMemory(forceFullCollection: false) >> 20);
         }

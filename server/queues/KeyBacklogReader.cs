@@ -157,7 +157,7 @@ internal sealed class KeyBacklogReader(Replica node)
 
     private async Task<KeyBacklog> DescribeAsync(KeyView key, KeyHead head, string knownName, Context context)
     {
-        var (queue, hold) = node.Host.Read(engine => (engine.Queues.Get(key.Queue), engine.Queues.HoldOfKey(key)));
+        var (queue, hold) = node.Host.Read(engine => (engine.Queues.Get(key.Queue), engine.Queues.BlockerOfKey(key)));
         var job = await JobOfAsync(head);
         var idle = context.Idle.GetValueOrDefault(key.Number);
         var workers = context.Workers.GetValueOrDefault(key.Queue);

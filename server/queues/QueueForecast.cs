@@ -25,10 +25,10 @@ internal sealed class QueueForecast(Replica node)
                 .Select(queue => (
                     Queue: queue,
                     Space: engine.Namespaces.NameOf(queue.Namespace),
-                    engine.Queues.StatsOf(PeriodOwner.Queue, queue.Number).UsualRunUs)).ToArray())
+                    engine.Queues.StatsOf(PeriodOwner.Queue, queue.Number).TypicalRunUs)).ToArray())
                 .Where(each => maySee(each.Space))
                 .Select(each => Of(
-                    each.Queue, each.Space, crowds.GetValueOrDefault(each.Queue.Number).Slots, each.UsualRunUs)));
+                    each.Queue, each.Space, crowds.GetValueOrDefault(each.Queue.Number).Slots, each.TypicalRunUs)));
             await Task.Yield();
         }
 

@@ -89,13 +89,13 @@ internal sealed class QueueScan(Replica node)
         return response;
     }
 
-    // Takes a snapshot of a queue. HoldOf is given sequence number 0, which matches no job, so that it reports only
+    // Takes a snapshot of a queue. BlockerOf is given sequence number 0, which matches no job, so that it reports only
     // queue-wide limits and not per-key limits.
     private static QueueSnapshot StateOf(JobEngine engine, in QueueView queue) => new(
         queue,
         engine.Queues.StatsOf(PeriodOwner.Queue, queue.Number),
         engine.Queues.OldestReadyMs(queue.Number),
-        engine.Queues.HoldOf(0, queue.Number));
+        engine.Queues.BlockerOf(0, queue.Number));
 
     private async Task<string> LastErrorAsync(long run)
     {
@@ -147,7 +147,7 @@ internal sealed class QueueScan(Replica node)
             Ordering = queue.Ordering == KeyOrdering.None ? Ordering.Unspecified : (Ordering)(queue.Ordering + 1),
             BlockedKeys = queue.BlockedKeys,
             Aging = queue.AgingMs == 0 ? null : Times.ToDuration(queue.AgingMs),
-            TypicalDuration = DrainRateEstimate.ToDuration(stats.UsualRunUs),
+            TypicalDuration = DrainRateEstimate.ToDuration(stats.TypicalRunUs),
             OldestReady = StatsMapper.TimeOf(epochUnixMs, state.OldestReadyMs),
             RecoveredAt = StatsMapper.TimeOf(epochUnixMs, queue.RecoveredMs),
             LastSuccess = StatsMapper.TimeOf(epochUnixMs, stats.SucceededMs),

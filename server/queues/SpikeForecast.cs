@@ -75,7 +75,7 @@ internal sealed class SpikeForecast(Replica node)
     {
         var (view, space, runUs) = node.Host.Read(engine => (
             engine.Queues.Get(queue), engine.Namespaces.NameOf(engine.Queues.NamespaceOf(queue)),
-            engine.Queues.StatsOf(PeriodOwner.Queue, queue).UsualRunUs));
+            engine.Queues.StatsOf(PeriodOwner.Queue, queue).TypicalRunUs));
         var time = new DrainRateEstimate(view, _crowds.GetValueOrDefault(queue).Slots, runUs);
         var spike = new Spike
         {

@@ -35,7 +35,7 @@ internal static class StatsMapper
         times.Count == 0 ? null : new DurationStats
         {
             Mean = Times.ToDuration(times.Sum / times.Count / unitsPerMs),
-            Median = Times.ToDuration(times.WithinMs(Half)),
-            P95 = Times.ToDuration(times.WithinMs(Most)),
+            Median = Times.ToDuration(times.PercentileMs(Half)),
+            P95 = Times.ToDuration(times.PercentileMs(Most)),
         };
 }

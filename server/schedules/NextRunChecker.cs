@@ -55,9 +55,9 @@ internal sealed class NextRunChecker(
 
     private string Summarize(CheckResult[] parts, long? nextMs)
     {
-        var takes = view.UsualRunMs == 0 ? ""
-            : view.UsualRunMs < 1_000 ? " It takes less than a second."
-            : $" It takes about {DurationFormat.Short(TimeSpan.FromMilliseconds(view.UsualRunMs))}.";
+        var takes = view.TypicalRunMs == 0 ? ""
+            : view.TypicalRunMs < 1_000 ? " It takes less than a second."
+            : $" It takes about {DurationFormat.Short(TimeSpan.FromMilliseconds(view.TypicalRunMs))}.";
         var concerns = string.Concat(
             parts.Where(static part => part.Warning).Select(static part => $" But{Lower(part.Message)}"));
         var when = nextMs is { } dueMs
@@ -116,7 +116,7 @@ internal sealed class NextRunChecker(
 
     private DrainRateEstimate Spike() => new(
         _queue, _workers.Sum(static worker => (long)worker.Slots),
-        node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, _queue.Number).UsualRunUs));
+        node.Host.Read(engine => engine.Queues.StatsOf(PeriodOwner.Queue, _queue.Number).TypicalRunUs));
 
     private CheckResult OfWorkers()
     {
@@ -182,8 +182,8 @@ internal sealed class NextRunChecker(
                     endsMs is null || IsLong(in run) ? "job cancel" : "job get"));
     }
 
-    private bool IsLong(in RunView run) => run.State == RunState.Leased && view.UsualRunMs > 0
-        && node.Runtime.NowMs - run.LeasedMs > TimeoutFactor * (long)view.UsualRunMs;
+    private bool IsLong(in RunView run) => run.State == RunState.Leased && view.TypicalRunMs > 0
+        && node.Runtime.NowMs - run.LeasedMs > TimeoutFactor * (long)view.TypicalRunMs;
 
     private string Describe(in RunView run)
     {
@@ -202,7 +202,7 @@ internal sealed class NextRunChecker(
     /// <summary>The estimated finish time of a run; null if it may never finish without intervention.</summary>
     private long? ExpectedEndMs(in RunView run)
     {
-        var (usualMs, nowMs) = (view.UsualRunMs, node.Runtime.NowMs);
+        var (usualMs, nowMs) = (view.TypicalRunMs, node.Runtime.NowMs);
         return run.State switch
         {
             RunState.Leased when IsLong(in run) => nowMs + (nowMs - run.LeasedMs),

@@ -32,9 +32,9 @@ internal sealed class ScheduleCalendar(InstallTimeZoneData? own = null) : ICalen
     private readonly StepBudget _budget = new(0);
     private ZoneData _zones = ZoneData.Embedded;
 
-    public InstallTimeZoneData? Own => own;
+    public InstallTimeZoneData? DefaultZones => own;
 
-    public bool IsOutOfSteps => _budget.Left == 0;
+    public bool IsOverBudget => _budget.Left == 0;
 
     public void Use(in ZoneFile zones)
     {

@@ -42,7 +42,7 @@ internal sealed partial class ScheduleEndpoint
             Restrictions = new() { CheckedSeq = revision.Seq },
         });
         var result = applied.Result.Items[0];
-        if (result.Code == ResultCode.Overtaken && tries < TriesMax)
+        if (result.Code == ResultCode.ChangedConcurrently && tries < TriesMax)
         {
             return await TriggerAsync(request, context, tries + 1);
         }

@@ -46,7 +46,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var (view, revision, queue) = await _guard.FindAsync(caller, space, request.Name);
 
             // An owner may put the schedule back, and would erase a payload that it had not received.
-            caller.SeesContents |= !StaleRead.IsEnough && _guard.Owns(caller, space, in revision);
+            caller.SeesContents |= !StaleRead.IsAllowed && _guard.Owns(caller, space, in revision);
             var messages = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs);
             var schedule = messages.Of(view, in revision, queue);
             schedule.Running.Add(await _lookup.ListRunsAsync(view));
@@ -82,7 +82,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             };
 
             // A page can mix the caller's own schedules with others, so the query redacts them one by one.
-            caller.SeesContents = !StaleRead.IsEnough;
+            caller.SeesContents = !StaleRead.IsAllowed;
 
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
@@ -128,14 +128,14 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                 {
                     Owner = caller.KeyOwnerIn(space),
                     Process = request.Process,
-                    IsGoodbye = request.Stopping,
-                    Remember = [.. request.State],
+                    IsStopping = request.Stopping,
+                    State = [.. request.State],
                 });
             ThrowIf(node.ErrorsOf(space).Of(applied.Result.Code, request.Set, queue: ""));
             return new ClaimScheduleSetResponse
             {
                 IsOwner = applied.Result.Number == 1,
-                State = { node.Host.Read(engine => engine.Schedules.RememberedOfSet(space, request.Set)) },
+                State = { node.Host.Read(engine => engine.Schedules.StateOfSet(space, request.Set)) },
             };
         });
 
@@ -437,7 +437,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
                     results[positions[i]] = new ScheduleResult { Error = rejection.ToItem() };
                 }
                 else if (result.Code == ResultCode.Partial
-                    || (result.Code is ResultCode.NotSettled or ResultCode.Overtaken && tries < TriesMax))
+                    || (result.Code is ResultCode.NotSettled or ResultCode.ChangedConcurrently && tries < TriesMax))
                 {
                     unsettled.Add(positions[i]);
                     isSettled &= result.Code == ResultCode.Partial;

@@ -39,7 +39,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
             LastFailure = view.FailedMs == 0 ? null : Times.ToTimestamp(epochUnixMs, view.FailedMs),
             LateSince = view.LateSinceMs is { } sinceMs ? Times.ToTimestamp(epochUnixMs, sinceMs) : null,
             LastRunFailed = view.HasLastRunFailed,
-            TypicalDuration = view.UsualRunMs == 0 ? null : Times.ToDuration(view.UsualRunMs),
+            TypicalDuration = view.TypicalRunMs == 0 ? null : Times.ToDuration(view.TypicalRunMs),
             RunsLeft = view.RunsLeft,
             IsBackfill = view.IsBackfill,
         };
@@ -77,7 +77,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
         }
 
         // With a fixed delay, only a planned occurrence is known.
-        var fromMs = view.Armed.Count > 0 ? view.Armed[0].FireTimeMs : view.KnownMs + 1;
+        var fromMs = view.Armed.Count > 0 ? view.Armed[0].FireTimeMs : view.PlannedUntilMs + 1;
         var next = NextOf(revision.Template!.Definition, CalendarCodec.Compile(view.Calendar), fromMs, view.Armed);
         return view.HasFixedDelay ? [.. next.Take(view.Armed.Count)] : next;
     }

@@ -99,7 +99,7 @@ internal sealed class ScheduleTimesValidator(
             return !times.Manual && !compiled.TryNext(-1, out _)
                 ? ApiErrors.NeverFires(
                     field, "nothing between 1970 and 2199 matches. Check start, end, exclusions and the calendar.")
-                : compiled.FindCloser(intervalMsMin) is { } gapMs ? TooOften(field, gapMs)
+                : compiled.FindGapShorterThan(intervalMsMin) is { } gapMs ? TooOften(field, gapMs)
                 : null;
         }
         catch (CalendarException) when (_budget.Left == 0)

@@ -74,7 +74,7 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
             {
                 var found = engine.Queues.Get(view.Queue);
                 _queues[view.Queue] = queue = (
-                    engine.Queues.StatsOf(PeriodOwner.Queue, view.Queue).UsualRunUs / 1_000,
+                    engine.Queues.StatsOf(PeriodOwner.Queue, view.Queue).TypicalRunUs / 1_000,
                     found.IsPaused ? Paused($"queue {found.Name}", found.Note) : "");
                 if (found.Limits.All.MaxConcurrency > 0)
                 {
@@ -82,7 +82,7 @@ internal sealed class TimelineForecast(Replica node, string space, ScheduleGroup
                 }
             }
 
-            var runMs = view.UsualRunMs > 0 ? view.UsualRunMs : queue.RunMs;
+            var runMs = view.TypicalRunMs > 0 ? view.TypicalRunMs : queue.RunMs;
             var schedule = new TimelineSchedule(view.Revision, view.Queue, runMs)
             {
                 Group = groups.Types.GetValueOrDefault(view.Revision),

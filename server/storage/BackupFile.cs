@@ -39,7 +39,8 @@ internal static class BackupFile
             ClusterSeeder.Begin(directory.Path, backup.Head.Manifest.Span, part => EngineCheckpointPart.Change(
                 directory.Path, part, engine =>
                 {
-                    engine.ContinueAs(directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, isOpen);
+                    engine.RestoreAsNewCluster(
+                        directory.ClusterId!.Value, now.ToUnixTimeMilliseconds(), isPaused: true, isOpen);
                     tokens = engine.NeedsTokens ? engine.Cluster.Tokens : [];
                     inspect(engine);
                 }));

@@ -71,7 +71,7 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     }
 
     // Releases the snapshot, which ends copy-on-write in the engine.
-    public void GiveUp()
+    public void Abort()
     {
         _snapshot?.Dispose();
         _snapshot = null;

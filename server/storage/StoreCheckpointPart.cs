@@ -40,7 +40,7 @@ internal sealed class StoreCheckpointPart(
     /// <summary>
     /// True when the index is too small, which slows down reads. The next startup builds a larger one.
     /// </summary>
-    public bool IsIndexCrowded { get; private set; }
+    public bool IsIndexOverloaded { get; private set; }
 
     public JobStore Store => _store ?? throw new InvalidOperationException("The store is not open yet.");
 
@@ -48,14 +48,14 @@ internal sealed class StoreCheckpointPart(
     public void UpdateAlerts(NodeAlerts alerts, Exception? error)
     {
         alerts.Set(NodeAlerts.CheckpointFailed, error?.Message);
-        alerts.Set(NodeAlerts.IndexUndersized, !IsIndexCrowded ? null
+        alerts.Set(NodeAlerts.IndexUndersized, !IsIndexOverloaded ? null
             : "This node's store index is too small, which slows down reads and submissions. Restart the node to "
                 + "build a larger index.");
     }
 
     public void BeginAt(long index)
     {
-        var bytes = Store.BytesPut;
+        var bytes = Store.BytesWritten;
         var isIndexDue = bytes - _indexedAt >= LogBytesPerIndex;
         if (isIndexDue)
         {
@@ -68,7 +68,7 @@ internal sealed class StoreCheckpointPart(
     public async Task<PartManifest> CompleteAsync(string checkpointDirectory, CancellationToken token)
     {
         var checkpoint = await Store.CompleteCheckpointAsync(token);
-        IsIndexCrowded = checkpoint.IsIndexCrowded;
+        IsIndexOverloaded = checkpoint.IsIndexOverloaded;
 
         // List no files: the store syncs and hashes its own files, and they stay in the store directory.
         return new PartManifest(Name, checkpoint.ToBytes(), []);
@@ -85,7 +85,7 @@ internal sealed class StoreCheckpointPart(
 
         var from = manifest is null ? null : StoreCheckpoint.FromBytes(manifest.State.Span);
         _store = JobStore.Open(options, _directory, from, failed);
-        _indexedAt = _store.BytesPut;
+        _indexedAt = _store.BytesWritten;
         host.UseStore(_store);
         if (_isClosed)
         {

@@ -83,7 +83,7 @@ internal sealed partial class StoreTrimmer(
         _wasSpaceShort = isSpaceShort;
 
         // Compaction copies records before it frees space, so when space is low, take the pending checkpoints first.
-        if (!(isSpaceShort && _checkpointsDue > 0) && TryShorten(isSpaceShort, token) is { } part)
+        if (!(isSpaceShort && _checkpointsDue > 0) && TryCompact(isSpaceShort, token) is { } part)
         {
             Log.Shortened(logger, part.Bytes >> 20, part.NeededBytes >> 20);
             NoteGivenUp(part, isSpaceShort, log);
@@ -126,7 +126,7 @@ internal sealed partial class StoreTrimmer(
         }
     }
 
-    private CompactedRange? TryShorten(bool isSpaceShort, CancellationToken token)
+    private CompactedRange? TryCompact(bool isSpaceShort, CancellationToken token)
     {
         _gate.Wait(token);
         try
@@ -138,7 +138,7 @@ internal sealed partial class StoreTrimmer(
                 return null;
             }
 
-            var part = TryShorten(_compactor, isSpaceShort);
+            var part = TryCompact(_compactor, isSpaceShort);
             _lookedAtBytes = _compactor.LogBytes;
             _nextLookAt = Environment.TickCount64 + (part is null ? (long)PauseMax.TotalMilliseconds : 0);
             return part;
@@ -151,11 +151,11 @@ internal sealed partial class StoreTrimmer(
 
     // Skips a range that contains a corrupt record, because compacting it would erase the only evidence of the data
     // loss.
-    private CompactedRange? TryShorten(LogCompactor compactor, bool isSpaceShort)
+    private CompactedRange? TryCompact(LogCompactor compactor, bool isSpaceShort)
     {
         try
         {
-            return compactor.TryShorten(isSpaceShort);
+            return compactor.TryCompact(isSpaceShort);
         }
         catch (CorruptRecordException error)
         {

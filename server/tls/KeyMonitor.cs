@@ -79,7 +79,7 @@ internal sealed partial class KeyMonitor : IAsyncDisposable
 
         if (Tls!.Keys.End is { } end)
         {
-            _end.Update(end.From, end.At, end.IsOfAuthority ? _files.Authority! : _files.Certificate!);
+            _end.Update(end.From, end.At, end.IsAuthority ? _files.Authority! : _files.Certificate!);
         }
 
         if (HaveEnded)

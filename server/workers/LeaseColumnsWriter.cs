@@ -71,9 +71,10 @@ internal sealed class LeaseColumnsWriter(DeliveredRun first, int count) : IDispo
             {
                 BinaryPrimitives.WriteUInt64BigEndian(NextId, jobs.IdHigh);
                 BinaryPrimitives.WriteUInt64BigEndian(NextId[sizeof(ulong)..], jobs.IdLow + (uint)i);
-                var own = jobs.OwnBodyAt(i);
+                var own = jobs.BodySuffixAt(i);
                 if (!own.TryCopyTo(body[shared..])
-                    || !TryAdd(columnar.Leases[_added], slice.DueMs + jobs.LaterAt(i), body[..(shared + own.Length)]))
+                    || !TryAdd(
+                        columnar.Leases[_added], slice.DueMs + jobs.DueOffsetAt(i), body[..(shared + own.Length)]))
                 {
                     return false;
                 }

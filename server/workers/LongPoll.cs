@@ -106,7 +106,7 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
             _ => _hasNews.TrySetResult(), TaskScheduler.Current);
     }
 
-    public void Ended(string reason)
+    public void OnClosed(string reason)
     {
         _end = reason;
         _hasNews.TrySetResult();

@@ -92,7 +92,7 @@ internal sealed partial class WorkerConnection(
 
     public void Drain() => Send(new ServerMessage { Drain = new Drain() });
 
-    public void Ended(string reason)
+    public void OnClosed(string reason)
     {
         switch (reason)
         {
@@ -121,7 +121,7 @@ internal sealed partial class WorkerConnection(
         _readsColumns = hello.ReadsColumns;
 
         // During an election, wait for the result. That is faster than having the worker try the other nodes.
-        if (!route.IsHere && (await route.WaitAsync(_cancelled) is not null || !route.IsHere))
+        if (!route.IsLocal && (await route.WaitAsync(_cancelled) is not null || !route.IsLocal))
         {
             throw route.NotLeader().ToException();
         }
@@ -259,7 +259,7 @@ internal sealed partial class WorkerConnection(
     {
         if (_ended.TrySetException(ApiErrors.NotReading(why).ToException()))
         {
-            Log.Dropped(_logger, _session!.ShownId, why);
+            Log.Dropped(_logger, _session!.DisplayId, why);
             _outgoing.Clear();
             Streams.Abort(context);
         }
@@ -410,7 +410,7 @@ internal sealed partial class WorkerConnection(
         var outcome = await session.AckAsync(
             new FencingToken((long)ack.FirstToken), ack.Count, ack.Succeeded.Memory, items, ack.MeanRunUs);
         var rejected = outcome.Rejected.Select(static each => each.Token).ToHashSet();
-        node.Returned.Note([.. items.Where(item => !rejected.Contains(item.Token))]);
+        node.Returned.Record([.. items.Where(item => !rejected.Contains(item.Token))]);
         status.CountLostLeases(outcome.Rejected.Count(static rejection => rejection.Code == ResultCode.LeaseLost));
         Send(WorkerMapper.Of(outcome, ack.Sequence), bytes);
     }

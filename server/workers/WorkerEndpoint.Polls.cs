@@ -32,9 +32,9 @@ internal sealed partial class WorkerEndpoint
             id is null ? "" : SessionIds.TextOf(id.Value), HeldBy(request), HeldBy(request))
         {
             NewId = id,
-            IsWithoutStream = true,
+            IsPolling = true,
             DeclaredSlots = request.HasSlots ? request.Slots : null,
-            IsForOneTake = id is null || request.Once,
+            IsSinglePoll = id is null || request.Once,
         };
         var wait = TimeSpan.FromMilliseconds(
             request.Wait is { } chosen ? Math.Max(WaitMsMin, Times.BoundedMs(chosen)) : WaitMsDefault);
@@ -83,7 +83,7 @@ internal sealed partial class WorkerEndpoint
             ApiErrors.ThrowIf(WorkerMapper.ErrorOf(ack));
             var items = WorkerMapper.ItemsOf(ack, static _ => null);
             await ThrowUnlessDoneAsync(await node.Runtime.AckAsync(session, items[0]), request.Lease);
-            node.Returned.Note(items);
+            node.Returned.Record(items);
             return new AckLeaseResponse();
         });
     }
@@ -116,7 +116,7 @@ internal sealed partial class WorkerEndpoint
         | (request.Wait is { } wait && Times.BoundedMs(wait) is < 0 or > WaitMsMax
             ? ApiErrors.InvalidField("wait", "it must be at most 1m. Poll again to wait longer.")
             : null)
-        | (HoldMsOf(request) is < Limits.HoldMsMin or > Limits.HoldMsMax
+        | (HoldMsOf(request) is < Limits.PollTtlMsMin or > Limits.PollTtlMsMax
             ? ApiErrors.InvalidField("session_ttl", "it must be between 10s and 12h.")
             : null)
         | (request.HeldLeases.Any(static each => !LeaseName.TryParse(each, out _))
@@ -143,7 +143,7 @@ internal sealed partial class WorkerEndpoint
             : ApiErrors.InvalidField("progress", "send it only with \"heartbeat\": true.");
 
     private static long HoldMsOf(PollJobsRequest request) =>
-        request.SessionTtl is { } hold ? Times.BoundedMs(hold) : Limits.HoldMsDefault;
+        request.SessionTtl is { } hold ? Times.BoundedMs(hold) : Limits.PollTtlMsDefault;
 
     private static long[] HeldBy(PollJobsRequest request) =>
         [.. request.HeldLeases.Select(static each => LeaseName.TryParse(each, out var lease) ? lease.Token.Value : 0)];

@@ -46,8 +46,8 @@ internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
     /// </summary>
     public (PeerLink Leader, CancellationToken Left)? LeaderFor(ServerCallContext context) =>
         context.RequestHeaders.GetValue(NodeHeaders.UnreachableLeader) is { } unreachable
-        && !RequestClass.IsFromPeer(context) && !route.IsHere
-        && route.Look() is { } leader && leader.Leader.Report?.ApiAddress == unreachable
+        && !RequestClass.IsFromPeer(context) && !route.IsLocal
+        && route.Resolve() is { } leader && leader.Leader.Report?.ApiAddress == unreachable
             ? leader
             : null;
 
@@ -89,7 +89,7 @@ internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
         using var call = link.Invoker.AsyncDuplexStreamingCall(
             Work, host: null, new CallOptions(CallerHeaders.Forward(context), cancellationToken: ended.Token));
         _open.Add(ended);
-        route.SetOut();
+        route.BeginForward();
         try
         {
             _ = SendAllAsync(requests, call, context.CancellationToken);
@@ -113,7 +113,7 @@ internal sealed class WorkerRelay(LeaderRoute route, TimeProvider time)
         }
         finally
         {
-            route.ComeBack();
+            route.EndForward();
             _open.Remove(ended);
         }
     }

@@ -66,7 +66,7 @@ internal sealed class WorkerScan(Replica node)
         var live = node.Runtime.FindWorker(session.Number);
         var message = new Worker
         {
-            Session = SessionIds.ShownOf(session.Id),
+            Session = SessionIds.DisplayIdOf(session.Id),
             Name = session.WorkerName,
             Version = session.WorkerVersion,
             Address = live?.Address ?? "",

@@ -63,7 +63,7 @@ internal static class StartupHook
     {
         TestHooks.Build = "poisoned";
         var poisonedEnds = new HashSet<long>();
-        TestHooks.Storing = job =>
+        TestHooks.BeforePutJob = job =>
         {
             var type = JobBody.Read(job.Spec.Body).Type;
             if (type == "poisoned-end")
@@ -73,7 +73,7 @@ internal static class StartupHook
 
             FailIf(type == "poison" || (type == "poisoned-run" && job.Occurrence is not null));
         };
-        TestHooks.Ending = end => FailIf(poisonedEnds.Contains(end.Seq));
+        TestHooks.BeforePutOutcome = end => FailIf(poisonedEnds.Contains(end.Seq));
 
         void FailIf(bool isPoisoned)
         {

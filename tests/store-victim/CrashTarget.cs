@@ -50,7 +50,7 @@ internal sealed class CrashTarget(string directory, JobStore store, List<StoreCh
     {
         using var compactor = store.OpenCompactor(new ModelRecordLiveness(() => Volatile.Read(ref _index)), PageBytes);
         using var pulse = new PeriodicTimer(Pulse);
-        while (compactor.TryShorten(isSpaceShort: true) is not null || await pulse.WaitForNextTickAsync())
+        while (compactor.TryCompact(isSpaceShort: true) is not null || await pulse.WaitForNextTickAsync())
         {
         }
     }

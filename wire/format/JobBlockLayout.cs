@@ -17,7 +17,7 @@ internal static class JobBlockLayout
     private const int FixedBytesMax = 16 + 1 + 10 + 5 + 5;
 
     public static int LengthMax(JobBlock block) =>
-        FixedBytesMax + JobSpecLayout.LengthMax(block.Spec) + block.Hashes.Length + block.Later.Length
+        FixedBytesMax + JobSpecLayout.LengthMax(block.Spec) + block.Hashes.Length + block.DueOffsets.Length
         + block.Lengths.Length + block.Bodies.Length;
 
     /// <exception cref="ArgumentException">The columns are inconsistent, so no node could read them.</exception>
@@ -27,12 +27,12 @@ internal static class JobBlockLayout
 
         output.WriteUInt64(block.IdHigh);
         output.WriteUInt64(block.IdLow);
-        output.WriteByte((byte)((block.DueIsDelay ? DueIsDelay : 0) | (block.Later.IsEmpty ? 0 : HasLater)));
+        output.WriteByte((byte)((block.DueIsDelay ? DueIsDelay : 0) | (block.DueOffsets.IsEmpty ? 0 : HasLater)));
         output.WriteVarint64(block.DueMs);
         JobSpecLayout.Write(output, block.Spec);
         output.WriteVarint32(block.Count);
         output.Write(block.Hashes.Span);
-        output.Write(block.Later.Span);
+        output.Write(block.DueOffsets.Span);
         output.Write(block.Lengths.Span);
         output.WriteBytes(block.Bodies.Span);
     }
@@ -53,7 +53,9 @@ internal static class JobBlockLayout
             DueIsDelay = (flags & DueIsDelay) != 0,
             Spec = spec,
             Hashes = input.ReadBytes(count * JobBlock.HashBytes, "content hashes"),
-            Later = (flags & HasLater) != 0 ? input.ReadBytes(count * JobBlock.LaterBytes, "later due") : default,
+            DueOffsets = (flags & HasLater) != 0
+                ? input.ReadBytes(count * JobBlock.DueOffsetBytes, "later due")
+                : default,
             Lengths = input.ReadBytes(count * JobBlock.LengthBytes, "lengths"),
             Bodies = input.ReadBytes("bodies"),
         };

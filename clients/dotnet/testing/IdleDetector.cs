@@ -12,7 +12,7 @@ internal static class IdleDetector
         engine.Due.NextMs > nowMs
         && engine.Sessions.LeasedCount == waiting
         && engine.History.ListFollowUps(1).Count == 0
-        && engine.Planning.NeededOccurrences(1, except: null, withoutAnyOnly: false, bytesMax: 1).Count == 0
+        && engine.Planning.ListUnplanned(1, except: null, unarmedOnly: false, bytesMax: 1).Count == 0
         && engine.BulkOperations.Retained.All(static change => change.State != BulkState.Running)
         && !engine.Sessions.Open.Any(session => GetsJobs(engine, session, nowMs));
 

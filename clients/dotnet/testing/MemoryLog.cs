@@ -81,14 +81,14 @@ internal sealed class MemoryLog(string name, ILogApplier engine, TimeProvider si
     public Task<long> CheckpointAsync(CancellationToken token) => Task.FromResult(LatestCheckpointIndex);
 
     // The membership never changes.
-    public bool IsDismissed(string nodeId) => false;
+    public bool IsRemoved(string nodeId) => false;
 
-    public bool IsDismissedName(string name) => false;
+    public bool IsRemovedName(string name) => false;
     public Task<bool> AddMemberAsync(ClusterMember member, CancellationToken token) => Task.FromResult(false);
     public Task<bool> RemoveMemberAsync(ClusterMember member, CancellationToken token) => Task.FromResult(false);
-    public Task TakeMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
-    public Task MoveMemberAsync(ClusterMember member) => throw new NotSupportedException();
+    public Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
+    public Task UpdateAddressAsync(ClusterMember member) => throw new NotSupportedException();
     public Task SuspendCandidacyAsync(CancellationToken token) => throw new NotSupportedException();
-    public Task StandAgainAsync(CancellationToken token) => throw new NotSupportedException();
+    public Task ResumeCandidacyAsync(CancellationToken token) => throw new NotSupportedException();
     public IDisposable PauseProposals() => throw new NotSupportedException();
 }

@@ -176,7 +176,7 @@ internal sealed class TestNode : IAsyncDisposable
     public void MoveTo(DateTimeOffset time)
     {
         _clock.MoveTo(time);
-        _node.Scheduler.Post(() => _node.Runtime.FollowClocks(null));
+        _node.Scheduler.Post(() => _node.Runtime.SteerClock(null));
     }
 
     public async ValueTask DisposeAsync()
@@ -226,7 +226,7 @@ internal sealed class TestNode : IAsyncDisposable
                 NewClusterId = () => clusterId,
                 Calendar = new ScheduleCalendar(InstalledZones.Own),
                 NextBulkStep = change => new BulkSearch(_node).NextAsync(change),
-                SilenceClock = silence,
+                SessionClock = silence,
             },
             _loggers.CreateLogger<LeaderRuntime>());
         return new Replica(self, _status)

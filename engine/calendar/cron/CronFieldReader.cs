@@ -8,7 +8,7 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
 
     public void Read(ReadOnlySpan<char> text, int position, ref CronMasks masks, ref DayFields days)
     {
-        NoteField(text, position, ref masks, ref days);
+        RecordFieldFlags(text, position, ref masks, ref days);
         if (_field == CronField.DayOfWeek && text[0] == '+')
         {
             text = text[1..];
@@ -35,7 +35,7 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
     /// Records the properties of a field that affect the whole pattern: whether a day field is a wildcard, whether '+'
     /// requires both day fields to match, and whether the minute or hour repeats at an interval, such as */15.
     /// </summary>
-    private void NoteField(ReadOnlySpan<char> text, int position, ref CronMasks masks, ref DayFields days)
+    private void RecordFieldFlags(ReadOnlySpan<char> text, int position, ref CronMasks masks, ref DayFields days)
     {
         var comma = text.IndexOf(',');
         var isAny = (comma < 0 ? text : text[..comma]) is "*" or "?" or "+*" or "+?";
@@ -131,13 +131,13 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         var to = element.Value(range[(dash + 1)..]);
         if (from > to)
         {
-            throw Wrapped(in element, from, to, slash < 0 ? 1 : element.Step(text[(slash + 1)..]));
+            throw RejectWrappedRange(in element, from, to, slash < 0 ? 1 : element.Step(text[(slash + 1)..]));
         }
 
         AddStepped(in element, slash < 0 ? "" : text[slash..], from, to, ref masks);
     }
 
-    private CalendarException Wrapped(in CronElement element, int from, int to, int step)
+    private CalendarException RejectWrappedRange(in CronElement element, int from, int to, int step)
     {
         if (_field == CronField.DayOfWeek && to == 0 && step == 1)
         {
@@ -201,7 +201,7 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         var count = to - from + 1;
         if (rest.Length == 0)
         {
-            Add(from + _key.Below(_field.Name, count), ref masks);
+            Add(from + _key.HashToRange(_field.Name, count), ref masks);
             return;
         }
 
@@ -211,25 +211,25 @@ internal readonly ref struct CronFieldReader(CronField field, HashKey key)
         }
 
         var step = element.Step(rest[1..]);
-        AddStepped(in element, rest, from + _key.Below(_field.Name, Math.Min(step, count)), to, ref masks);
+        AddStepped(in element, rest, from + _key.HashToRange(_field.Name, Math.Min(step, count)), to, ref masks);
     }
 
     /// <summary>
-    /// Adds a range of values to the masks. <paramref name="behind"/> is the text that follows the range: empty, or a
+    /// Adds a range of values to the masks. <paramref name="suffix"/> is the text that follows the range: empty, or a
     /// step such as "/5".
     /// </summary>
     private void AddStepped(
-        in CronElement element, ReadOnlySpan<char> behind, int from, int to, ref CronMasks masks)
+        in CronElement element, ReadOnlySpan<char> suffix, int from, int to, ref CronMasks masks)
     {
         var step = 1;
-        if (behind.Length > 0)
+        if (suffix.Length > 0)
         {
-            if (behind[0] != '/')
+            if (suffix[0] != '/')
             {
                 throw element.Reject("has unexpected characters after the '*'", $"* or */n, or a list with a comma");
             }
 
-            step = element.Step(behind[1..]);
+            step = element.Step(suffix[1..]);
         }
 
         // End the range at 6, so that a step does not count Sunday twice, as 0 and as 7.

@@ -16,17 +16,17 @@ internal static class CronParser
     {
         if (text.Length > Limits.PatternCharactersMax)
         {
-            throw Whole(0, $"The pattern has {text.Length} characters. The maximum is {Limits.PatternCharactersMax}.");
+            throw Reject(0, $"The pattern has {text.Length} characters. The maximum is {Limits.PatternCharactersMax}.");
         }
 
         CheckCharacters(text);
         var trimmed = text.AsSpan().Trim(" \t");
         if (trimmed.Length == 0)
         {
-            throw Whole(0, "The pattern is empty. Specify five fields, such as '30 2 * * *'.");
+            throw Reject(0, "The pattern is empty. Specify five fields, such as '30 2 * * *'.");
         }
 
-        return trimmed[0] == '@' ? ParseFields(Nickname(trimmed), in key) : ParseFields(text, in key);
+        return trimmed[0] == '@' ? ParseFields(ExpandNickname(trimmed), in key) : ParseFields(text, in key);
     }
 
     private static CronMasks ParseFields(string text, in HashKey key)
@@ -35,7 +35,7 @@ internal static class CronParser
         var count = Split(text, words);
         if (count is < 5 or > 7)
         {
-            throw Whole(
+            throw Reject(
                 0,
                 $"The pattern has {(count > 7 ? "more than 7" : count)} fields. Use 5 (minute hour day month "
                 + "weekday), 6 (second first) or 7 (second first, year last).");
@@ -87,7 +87,7 @@ internal static class CronParser
     {
         if (text.StartsWith("CRON_TZ=", StringComparison.Ordinal) || text.StartsWith("TZ=", StringComparison.Ordinal))
         {
-            throw Whole(1, "A pattern cannot contain a time zone. Set the schedule's time zone instead.");
+            throw Reject(1, "A pattern cannot contain a time zone. Set the schedule's time zone instead.");
         }
 
         for (var i = 0; i < text.Length; i++)
@@ -96,12 +96,12 @@ internal static class CronParser
             {
                 var shown = text[i] is > ' ' and <= '~' ? $"'{text[i]}'" : $"U+{(int)text[i]:X4}";
                 var instead = text[i] == '~' ? "H(a-b) for a~b" : "digits, names and * , - / ? # + L W H";
-                throw Whole(i + 1, $"{shown} is not allowed in a pattern. Use {instead}.");
+                throw Reject(i + 1, $"{shown} is not allowed in a pattern. Use {instead}.");
             }
         }
     }
 
-    private static string Nickname(ReadOnlySpan<char> text)
+    private static string ExpandNickname(ReadOnlySpan<char> text)
     {
         var pattern = Equivalent(text);
         if (pattern.Length > 0)
@@ -113,11 +113,11 @@ internal static class CronParser
         text.ToLowerInvariant(lower);
         throw lower switch
         {
-            "@reboot" => Whole(1, "'@reboot' is not supported: a schedule has no fixed machine. Specify fire times."),
-            _ when Equivalent(lower).Length > 0 => Whole(1, $"'{text}' must be in lower case. Use {lower}."),
+            "@reboot" => Reject(1, "'@reboot' is not supported: a schedule has no fixed machine. Specify fire times."),
+            _ when Equivalent(lower).Length > 0 => Reject(1, $"'{text}' must be in lower case. Use {lower}."),
             _ when lower.StartsWith("@every") =>
-                Whole(1, $"'{text}' is not a cron pattern. Set the duration in 'every'."),
-            _ => Whole(
+                Reject(1, $"'{text}' is not a cron pattern. Set the duration in 'every'."),
+            _ => Reject(
                 1,
                 $"'{text}' is unknown. Use @yearly, @annually, @monthly, @weekly, @daily, @midnight or @hourly."),
         };
@@ -133,7 +133,7 @@ internal static class CronParser
         _ => "",
     };
 
-    private static CalendarException Whole(int position, string message) =>
+    private static CalendarException Reject(int position, string message) =>
         new(CalendarError.Invalid, "pattern", position, message);
 }
 

@@ -30,7 +30,7 @@ internal sealed class CronPattern : LocalTimes
     public static CronPattern Parse(string text, in HashKey key)
     {
         var pattern = new CronPattern(CronParser.Parse(text, in key));
-        return pattern.AtOrAfter(0) != NoneAhead
+        return pattern.AtOrAfter(0) != NoneAfter
             ? pattern
             : throw new CalendarException(
                 CalendarError.NeverFires,
@@ -49,7 +49,7 @@ internal sealed class CronPattern : LocalTimes
 
         if (local >= Limits.SecondsEnd)
         {
-            return NoneAhead;
+            return NoneAfter;
         }
 
         var day = (int)((ulong)local / EpochDays.DaySeconds);
@@ -69,7 +69,7 @@ internal sealed class CronPattern : LocalTimes
         {
             if (!TryMonthAfter(ref year, ref month))
             {
-                return NoneAhead;
+                return NoneAfter;
             }
 
             days = CronDays.Of(in _masks, year, month);
@@ -83,7 +83,7 @@ internal sealed class CronPattern : LocalTimes
     {
         if (local < 0)
         {
-            return NoneBehind;
+            return NoneBefore;
         }
 
         if (local >= Limits.SecondsEnd)
@@ -108,7 +108,7 @@ internal sealed class CronPattern : LocalTimes
         {
             if (!TryMonthBefore(ref year, ref month))
             {
-                return NoneBehind;
+                return NoneBefore;
             }
 
             days = CronDays.Of(in _masks, year, month);
@@ -125,14 +125,14 @@ internal sealed class CronPattern : LocalTimes
     public override long? CountWithin(long first, long last)
     {
         var (firstDay, lastDay) = (EpochDays.DayOf(first), EpochDays.DayOf(last));
-        var timesOfDay = (long)BitOperations.PopCount(_masks.Hours) * TimesOfHour;
+        var timesOfDay = (long)BitOperations.PopCount(_masks.Hours) * TimesPerHour;
         return (CountDays(firstDay, lastDay) * timesOfDay)
             + TimesBefore((int)(last - ((long)lastDay * EpochDays.DaySeconds)))
             - TimesBefore((int)(first - ((long)firstDay * EpochDays.DaySeconds)))
             + 1;
     }
 
-    private int TimesOfHour => BitOperations.PopCount(_masks.Minutes) * BitOperations.PopCount(_masks.Seconds);
+    private int TimesPerHour => BitOperations.PopCount(_masks.Minutes) * BitOperations.PopCount(_masks.Seconds);
 
     /// <summary>Number of matching days from the first day (included) to the last (excluded).</summary>
     private long CountDays(int first, int last)
@@ -156,7 +156,7 @@ internal sealed class CronPattern : LocalTimes
     {
         var (hour, rest) = Math.DivRem(secondOfDay, 3_600);
         var (minute, second) = Math.DivRem(rest, 60);
-        var count = (long)BitOperations.PopCount(_masks.Hours & (uint)UpTo(hour - 1)) * TimesOfHour;
+        var count = (long)BitOperations.PopCount(_masks.Hours & (uint)UpTo(hour - 1)) * TimesPerHour;
         if ((_masks.Hours >> hour & 1) != 0)
         {
             count += BitOperations.PopCount(_masks.Minutes & UpTo(minute - 1)) * BitOperations.PopCount(_masks.Seconds);

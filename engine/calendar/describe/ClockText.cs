@@ -5,22 +5,22 @@ namespace Sched.Calendar;
 /// <summary>Parses dates, times of day, and timestamps with or without an offset.</summary>
 public static class ClockText
 {
-    private static readonly string[] LocalForms =
+    private static readonly string[] LocalFormats =
         ["yyyy-MM-dd", "yyyy-MM-ddTHH:mm", "yyyy-MM-ddTHH:mm:ss", "yyyy-MM-ddTHH:mm:ss.FFF"];
 
-    private static readonly string[] InstantForms =
+    private static readonly string[] InstantFormats =
         ["yyyy-MM-ddTHH:mmzzz", "yyyy-MM-ddTHH:mm:sszzz", "yyyy-MM-ddTHH:mm:ss.FFFzzz"];
 
-    private static readonly string[] DayForms = ["HH:mm", "HH:mm:ss"];
+    private static readonly string[] TimeOfDayFormats = ["HH:mm", "HH:mm:ss"];
 
     /// <summary>Reads a point in time with an offset (<c>2026-03-08T02:30Z</c>), as Unix milliseconds.</summary>
     public static bool TryParseInstantMs(string text, out long instantMs)
     {
         ArgumentNullException.ThrowIfNull(text);
         instantMs = 0;
-        var named = text.EndsWith('Z') ? text[..^1] + "+00:00" : text;
+        var normalized = text.EndsWith('Z') ? text[..^1] + "+00:00" : text;
         if (!DateTimeOffset.TryParseExact(
-            named, InstantForms, CultureInfo.InvariantCulture, DateTimeStyles.None, out var instant))
+            normalized, InstantFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var instant))
         {
             return false;
         }
@@ -35,7 +35,7 @@ public static class ClockText
         ArgumentNullException.ThrowIfNull(text);
         localMs = 0;
         if (!DateTime.TryParseExact(
-            text, LocalForms, CultureInfo.InvariantCulture, DateTimeStyles.None, out var local))
+            text, LocalFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var local))
         {
             return false;
         }
@@ -58,7 +58,7 @@ public static class ClockText
     }
 
     internal static int ParseSecondOfDay(string text) =>
-        TimeOnly.TryParseExact(text, DayForms, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
+        TimeOnly.TryParseExact(text, TimeOfDayFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time)
             ? (int)(time.Ticks / TimeSpan.TicksPerSecond)
             : throw new CalendarException(
                 CalendarError.Invalid, "at", 0, $"'{text}' is not a valid time of day. Use HH:MM or HH:MM:SS.");

@@ -16,7 +16,7 @@ internal static class DayDescriber
     private const int Sunday = 7;
 
     // The length of the shortest month.
-    private const int CommonDays = 28;
+    private const int MonthDaysMin = 28;
     private const int CommonYear = 2027;
 
     private static readonly string[] Nth = ["first", "second", "third", "fourth", "fifth", "last"];
@@ -39,11 +39,12 @@ internal static class DayDescriber
         return rule switch
         {
             DayMatchRule.EveryDay => $"{EveryDay}{InMonths(months)}",
-            DayMatchRule.ByDayOfMonth => OfDates(in masks, months),
-            DayMatchRule.ByWeekday => OfWeekdays(in masks, months),
-            DayMatchRule.Either => Join(OfDates(in masks, months), " and ", OfWeekdays(in masks, months), ""),
+            DayMatchRule.ByDayOfMonth => DescribeDates(in masks, months),
+            DayMatchRule.ByWeekday => DescribeWeekdays(in masks, months),
+            DayMatchRule.Either =>
+                Join(DescribeDates(in masks, months), " and ", DescribeWeekdays(in masks, months), ""),
             _ when masks.NthWeekdays != 0 => null,
-            _ => Join(OfDates(in masks, months), ", if that is ", AnyOf(masks.Weekdays), ","),
+            _ => Join(DescribeDates(in masks, months), ", if that is ", AnyOf(masks.Weekdays), ","),
         };
     }
 
@@ -53,8 +54,8 @@ internal static class DayDescriber
         _ => (number % 10) switch { 1 => "st", 2 => "nd", 3 => "rd", _ => "th" },
     })}");
 
-    private static string? Join(string? one, string between, string? other, string behind) =>
-        one is null || other is null ? null : $"{one}{between}{other}{behind}";
+    private static string? Join(string? one, string separator, string? other, string suffix) =>
+        one is null || other is null ? null : $"{one}{separator}{other}{suffix}";
 
     // Lists the month names; empty if all months match.
     private static string MonthsOf(uint months) => BitOperations.PopCount(months) == 12
@@ -63,14 +64,14 @@ internal static class DayDescriber
 
     private static string InMonths(string months) => months.Length == 0 ? "" : $" in {months}";
 
-    private static string? OfDates(in CronMasks masks, string months)
+    private static string? DescribeDates(in CronMasks masks, string months)
     {
         var isStepped = StepOf(masks.DaysOfMonth) is not null && BitOperations.PopCount(masks.DaysOfMonth) > PartsMax;
         var parts = isStepped
             ? [$"every {Ordinal(StepOf(masks.DaysOfMonth)!.Value)} day from the "
                 + Ordinal(BitOperations.TrailingZeroCount(masks.DaysOfMonth))]
             : NamesOf(masks.DaysOfMonth, static day => $"the {Ordinal(day)}").ToList();
-        for (var before = 0; before < CommonDays; before++)
+        for (var before = 0; before < MonthDaysMin; before++)
         {
             if ((masks.DaysFromLast >> before & 1) != 0)
             {
@@ -85,8 +86,8 @@ internal static class DayDescriber
                 : $"the working day nearest to the {Ordinal(masks.NearestWeekday)}");
         }
 
-        var isRare = !isStepped && IsMissingSomewhere(in masks);
-        return parts.Count > PartsMax || masks.DaysFromLast >> CommonDays != 0 ? null
+        var isRare = !isStepped && IsMissingInSomeMonth(in masks);
+        return parts.Count > PartsMax || masks.DaysFromLast >> MonthDaysMin != 0 ? null
             : !isRare ? $"on {WordList.And(parts)} of {(months.Length > 0 ? months : "each month")}"
             : parts.Count > 1 ? null
             : months.Length == 0 ? $"on {parts[0]} of each month that has one"
@@ -97,7 +98,7 @@ internal static class DayDescriber
     }
 
     /// <summary>Whether a listed day does not exist in one of the selected months, such as April 31.</summary>
-    private static bool IsMissingSomewhere(in CronMasks masks)
+    private static bool IsMissingInSomeMonth(in CronMasks masks)
     {
         var last = masks.NearestWeekday < CronMasks.LastOfMonth ? masks.NearestWeekday : 0;
         foreach (var run in ValueRange.AllOf(masks.DaysOfMonth).Where(static run => run.Length < ValueRange.LongMin))
@@ -110,7 +111,7 @@ internal static class DayDescriber
             month => (months >> month & 1) != 0 && EpochDays.DaysInMonth(CommonYear, month) < last);
     }
 
-    private static string? OfWeekdays(in CronMasks masks, string months)
+    private static string? DescribeWeekdays(in CronMasks masks, string months)
     {
         if (masks.NthWeekdays == 0)
         {

@@ -22,12 +22,12 @@ public static class ScheduleDescriber
         string[] rules =
         [
             .. definition.Specs.Where(static spec => spec is not AtSpec).Select(spec => Of(spec, in key)),
-            .. points.Length == 0 ? (string[])[] : [OfPoints(points)],
+            .. points.Length == 0 ? (string[])[] : [DescribePoints(points)],
         ];
         var zone = !definition.Specs.Any(HasLocalTime) || IsPureInterval(rules) ? ""
             : definition.Specs.Any(spec => rules.Contains(TextOf(spec))) ? $" ({definition.Zone})"
             : $", {definition.Zone}";
-        return string.Join("; ", rules) + zone + Bounds(definition);
+        return string.Join("; ", rules) + zone + DescribeBounds(definition);
     }
 
     private static bool HasLocalTime(TimeSpec spec) => spec switch
@@ -55,7 +55,7 @@ public static class ScheduleDescriber
     private static string? Of(in CronMasks masks)
     {
         if (DayDescriber.Of(in masks) is not { } days || TimeDescriber.Of(in masks) is not { } time
-            || YearWords(masks.Years) is not { } years)
+            || DescribeYears(masks.Years) is not { } years)
         {
             return null;
         }
@@ -66,11 +66,11 @@ public static class ScheduleDescriber
         return words + years;
     }
 
-    private static string? YearWords(YearMask years)
+    private static string? DescribeYears(YearMask years)
     {
         int[] all = [.. Enumerable.Range(Limits.YearMin, Limits.YearMax - Limits.YearMin + 1).Where(years.Has)];
-        var isInRow = all[^1] - all[0] == all.Length - 1;
-        return (isInRow, all.Length) switch
+        var isConsecutive = all[^1] - all[0] == all.Length - 1;
+        return (isConsecutive, all.Length) switch
         {
             (true, Limits.YearMax - Limits.YearMin + 1) => "",
             (true, > 2) when all[^1] == Limits.YearMax => $", from {all[0]} on",
@@ -100,7 +100,7 @@ public static class ScheduleDescriber
         return spec.Days == 1 || spec.Anchor.Length == 0 ? $"{days} {at}" : $"{days} {at}, counted from {spec.Anchor}";
     }
 
-    private static string OfPoints(AtSpec[] points) => points.Length <= ListedMax
+    private static string DescribePoints(AtSpec[] points) => points.Length <= ListedMax
         ? $"once at {string.Join(" and once at ", points.Select(static point => point.Text.Replace('T', ' ')))}"
         : $"at {points.Length} points in time, such as {points[0].Text.Replace('T', ' ')}";
 
@@ -112,7 +112,7 @@ public static class ScheduleDescriber
             && int.Parse(count, CultureInfo.InvariantCulture) is var number
             && (rule.EndsWith("seconds", StringComparison.Ordinal) || 15 % number == 0)));
 
-    private static string Bounds(ScheduleDefinition definition)
+    private static string DescribeBounds(ScheduleDefinition definition)
     {
         var days = definition.Exclusions;
         var except = days.Count == 0 ? ""
@@ -139,7 +139,7 @@ public static class ScheduleDescriber
     private static string FormatUtc(long ms)
     {
         var time = DateTimeOffset.FromUnixTimeMilliseconds(ms);
-        var form = ms % 60_000 == 0 ? "yyyy-MM-dd HH:mm" : "yyyy-MM-dd HH:mm:ss";
-        return $"{time.ToString(form, CultureInfo.InvariantCulture)} {Utc}";
+        var format = ms % 60_000 == 0 ? "yyyy-MM-dd HH:mm" : "yyyy-MM-dd HH:mm:ss";
+        return $"{time.ToString(format, CultureInfo.InvariantCulture)} {Utc}";
     }
 }

@@ -13,10 +13,10 @@ internal readonly record struct TimeDescriber(string Words, bool IsInterval)
 
     /// <summary>Describes the pattern's times of day. Returns null if there is no short description.</summary>
     public static TimeDescriber? Of(in CronMasks masks) =>
-        OfSteps(in masks)
+        DescribeSteps(in masks)
         ?? (TimesOf(masks).Take(ListedMax + 1).ToArray() is { Length: <= ListedMax } few
             ? new TimeDescriber($"at {WordList.And(few.Select(Clock))}", IsInterval: false)
-            : OfHours(in masks));
+            : DescribeHourly(in masks));
 
     /// <summary>An interval such as <c>every 2 hours</c>.</summary>
     public static string Every(long seconds)
@@ -31,7 +31,7 @@ internal readonly record struct TimeDescriber(string Words, bool IsInterval)
         .ToString(secondOfDay % 60 == 0 ? "HH:mm" : "HH:mm:ss", CultureInfo.InvariantCulture);
 
     /// <summary>Describes evenly spaced times.</summary>
-    private static TimeDescriber? OfSteps(in CronMasks masks)
+    private static TimeDescriber? DescribeSteps(in CronMasks masks)
     {
         if (TimesOf(masks).Take(2).ToArray() is not [var first, var second])
         {
@@ -58,12 +58,12 @@ internal readonly record struct TimeDescriber(string Words, bool IsInterval)
     }
 
     /// <summary>Describes a pattern that fires at the same few offsets in every hour.</summary>
-    private static TimeDescriber? OfHours(in CronMasks masks)
+    private static TimeDescriber? DescribeHourly(in CronMasks masks)
     {
         var hours = masks.Hours;
         var (from, to) = (BitOperations.TrailingZeroCount(hours), BitOperations.Log2(hours));
-        var ofHour = masks with { Hours = 1 };
-        int[] times = [.. TimesOf(ofHour).Take(ListedMax + 1)];
+        var firstHour = masks with { Hours = 1 };
+        int[] times = [.. TimesOf(firstHour).Take(ListedMax + 1)];
         if (times.Length > ListedMax || BitOperations.PopCount(hours) != to - from + 1)
         {
             return null;

@@ -10,27 +10,27 @@ internal sealed class RRuleSteps(RRuleText text)
     // per result.
     private const int PerCandidate = 4;
     private const int PerTime = 32;
-    private const int PerLookUp = 64;
+    private const int PerLookup = 64;
 
     // The number of periods between DTSTART and the requested time that Ical.Net can skip in one step.
     private const int PeriodsPerStep = 16;
 
     private readonly long _periodSeconds = text.Interval * EpochDays.DaySeconds * text.DaysPerPeriod;
 
-    public long PerPeriod { get; } = PerCandidate * DaysLaidOut(text) * text.TimesOfDay;
+    public long PerPeriod { get; } = PerCandidate * CandidateDays(text) * text.TimesOfDay;
 
     /// <summary>Estimated cost, in steps, of finding the first occurrence.</summary>
-    public long ToBegin(long from)
+    public long CostToStart(long from)
     {
         var start = (text.Start.Ticks - DateTime.UnixEpoch.Ticks) / TimeSpan.TicksPerSecond;
-        return PerLookUp + PerPeriod + (Math.Max(0, from - start) / _periodSeconds / PeriodsPerStep);
+        return PerLookup + PerPeriod + (Math.Max(0, from - start) / _periodSeconds / PeriodsPerStep);
     }
 
     /// <summary>The number of steps needed to advance from one occurrence to the next.</summary>
-    public long Between(long last, long next) =>
+    public long CostBetween(long last, long next) =>
         PerTime + (((next / _periodSeconds) - (last / _periodSeconds)) * PerPeriod);
 
-    private static long DaysLaidOut(RRuleText text)
+    private static long CandidateDays(RRuleText text)
     {
         var isYearly = text.Frequency == RRuleFrequency.Yearly;
         var months = text.CountOf("BYMONTH");

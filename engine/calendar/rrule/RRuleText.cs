@@ -18,7 +18,7 @@ internal sealed class RRuleText
 {
     private static readonly string[] SubDaily = ["SECONDLY", "MINUTELY", "HOURLY"];
     private static readonly string[] Weekdays = ["SU", "MO", "TU", "WE", "TH", "FR", "SA"];
-    private static readonly string[] ClockForms = ["yyyyMMdd'T'HHmmss", "yyyyMMdd"];
+    private static readonly string[] DateTimeFormats = ["yyyyMMdd'T'HHmmss", "yyyyMMdd"];
 
     private readonly string _text;
     private readonly SortedDictionary<string, string> _parts = new(StringComparer.Ordinal);
@@ -31,7 +31,7 @@ internal sealed class RRuleText
     /// <summary>DTSTART as local time. Default: 1970-01-01T00:00.</summary>
     public DateTime Start { get; private set; } = DateTime.UnixEpoch;
 
-    public bool IsCounted => _parts.ContainsKey("COUNT");
+    public bool HasCount => _parts.ContainsKey("COUNT");
 
     public int Interval { get; private set; } = 1;
 
@@ -61,7 +61,7 @@ internal sealed class RRuleText
         rule.ReadParts();
         rule.CheckFrequency();
         rule.CheckParts();
-        rule.CheckTogether();
+        rule.CheckCombinations();
         return rule;
     }
 
@@ -90,7 +90,7 @@ internal sealed class RRuleText
             }
 
             _start = part[8..];
-            Start = ReadClock("DTSTART", _start, position, endOfDay: false);
+            Start = ReadDateTime("DTSTART", _start, position, endOfDay: false);
             return;
         }
 
@@ -151,7 +151,7 @@ internal sealed class RRuleText
                     CheckNumber(name, value, 1, Limits.RRuleCountMax, isSigned: false);
                     break;
                 case "UNTIL":
-                    var until = ReadClock(name, value, PositionOf(name), endOfDay: true);
+                    var until = ReadDateTime(name, value, PositionOf(name), endOfDay: true);
                     _parts[name] = until.ToString("yyyyMMdd'T'HHmmss", CultureInfo.InvariantCulture);
                     break;
                 case "WKST" when Weekdays.Contains(value):
@@ -254,12 +254,12 @@ internal sealed class RRuleText
         }
     }
 
-    private void CheckTogether()
+    private void CheckCombinations()
     {
         Forbid("BYWEEKNO", Frequency != RRuleFrequency.Yearly, "is allowed only with YEARLY");
         Forbid("BYYEARDAY", Frequency != RRuleFrequency.Yearly, "is allowed only with YEARLY");
         Forbid("BYMONTHDAY", Frequency == RRuleFrequency.Weekly, "is not allowed with WEEKLY");
-        Forbid("UNTIL", IsCounted, "and COUNT are mutually exclusive");
+        Forbid("UNTIL", HasCount, "and COUNT are mutually exclusive");
         Forbid("COUNT", _start is null, "needs DTSTART");
         var hasOther = _parts.Keys.Any(
             static name => name.StartsWith("BY", StringComparison.Ordinal) && name != "BYSETPOS");
@@ -285,14 +285,15 @@ internal sealed class RRuleText
         }
     }
 
-    private static DateTime ReadClock(string name, string text, int position, bool endOfDay)
+    private static DateTime ReadDateTime(string name, string text, int position, bool endOfDay)
     {
         if (text.EndsWith('Z'))
         {
             throw Reject(name, position, $"'{text}' is in UTC. Use local time, without the Z.");
         }
 
-        if (!DateTime.TryParseExact(text, ClockForms, CultureInfo.InvariantCulture, DateTimeStyles.None, out var clock)
+        if (!DateTime.TryParseExact(
+                text, DateTimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var clock)
             || clock.Year is < Limits.YearMin or > Limits.YearMax)
         {
             throw Reject(name, position, $"'{text}' is not a valid local time (1970-2199). Example: 20260301T090000.");

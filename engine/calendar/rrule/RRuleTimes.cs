@@ -14,7 +14,7 @@ internal sealed class RRuleTimes : LocalTimes
     private readonly RRuleSteps _steps;
     private readonly StepBudget? _budget;
     private readonly int _periodsMax;
-    private readonly bool _isLimitWholeCalendar;
+    private readonly bool _coversAllYears;
 
     // The cached page of expanded times. Pages are immutable and replaced as a whole, so threads can read it without a
     // lock.
@@ -26,7 +26,7 @@ internal sealed class RRuleTimes : LocalTimes
 
         // An upper bound on the number of recurrence periods from 1970 to 2199. A rule with no match in that many
         // periods never fires again.
-        var whole = text.Frequency switch
+        var allPeriods = text.Frequency switch
         {
             RRuleFrequency.Daily => 90_000,
             RRuleFrequency.Weekly => 13_000,
@@ -34,8 +34,8 @@ internal sealed class RRuleTimes : LocalTimes
             _ => 300,
         };
         var affordable = (int)Math.Max(4, Limits.RRuleStepsMax / text.CandidatesPerPeriod);
-        _isLimitWholeCalendar = whole <= affordable;
-        _periodsMax = Math.Min(whole, affordable);
+        _coversAllYears = allPeriods <= affordable;
+        _periodsMax = Math.Min(allPeriods, affordable);
     }
 
     public override bool IsIntervalLike => false;
@@ -45,8 +45,8 @@ internal sealed class RRuleTimes : LocalTimes
     public static LocalTimes Parse(string text, StepBudget? budget = null)
     {
         var rule = new RRuleTimes(RRuleText.Parse(text), budget);
-        var isCounted = rule._text.IsCounted;
-        var first = rule.Expand(0, Limits.SecondsEnd - 1, isCounted ? Limits.RRuleCountMax : 1);
+        var hasCount = rule._text.HasCount;
+        var first = rule.Expand(0, Limits.SecondsEnd - 1, hasCount ? Limits.RRuleCountMax : 1);
         if (first.Length == 0)
         {
             throw new CalendarException(
@@ -54,7 +54,7 @@ internal sealed class RRuleTimes : LocalTimes
         }
 
         rule._page = new Page(0, first[0], first);
-        return isCounted ? new ListedTimes(first) : rule;
+        return hasCount ? new ListedTimes(first) : rule;
     }
 
     public override long AtOrAfter(long local)
@@ -62,7 +62,7 @@ internal sealed class RRuleTimes : LocalTimes
         local = Math.Max(local, 0);
         if (local >= Limits.SecondsEnd)
         {
-            return NoneAhead;
+            return NoneAfter;
         }
 
         var page = _page;
@@ -75,7 +75,7 @@ internal sealed class RRuleTimes : LocalTimes
             var isLast = times.Length < timesMax;
             page = new Page(local, isLast ? Limits.SecondsEnd - 1 : times[^1], times);
             _page = page;
-            found = times.Length > 0 ? times[0] : NoneAhead;
+            found = times.Length > 0 ? times[0] : NoneAfter;
         }
 
         return found;
@@ -85,7 +85,7 @@ internal sealed class RRuleTimes : LocalTimes
     {
         if (local < 0)
         {
-            return NoneBehind;
+            return NoneBefore;
         }
 
         local = Math.Min(local, Limits.SecondsEnd - 1);
@@ -109,7 +109,7 @@ internal sealed class RRuleTimes : LocalTimes
 
             if (from == 0)
             {
-                return NoneBehind;
+                return NoneBefore;
             }
         }
     }
@@ -118,18 +118,18 @@ internal sealed class RRuleTimes : LocalTimes
     private long[] Expand(long from, long to, int timesMax)
     {
         var times = new List<long>();
-        _budget?.Spend(_steps.ToBegin(from));
+        _budget?.Spend(_steps.CostToStart(from));
         var periodsMax = (int)Math.Min(_periodsMax, 1 + ((_budget?.Left ?? long.MaxValue - 1) / _steps.PerPeriod));
         try
         {
-            var begin = ClockOf(from - 1 < 0 ? 0 : from - 1);
+            var begin = ToDateTime(from - 1 < 0 ? 0 : from - 1);
             var options = new EvaluationOptions { MaxUnmatchedIncrementsLimit = periodsMax };
             var last = from;
             foreach (var occurrence in NewEvent().GetOccurrences(new CalDateTime(begin, null), options))
             {
                 var local = (occurrence.Period.StartTime.Value.Ticks - DateTime.UnixEpoch.Ticks)
                     / TimeSpan.TicksPerSecond;
-                _budget?.Spend(_steps.Between(Math.Min(last, local), local));
+                _budget?.Spend(_steps.CostBetween(Math.Min(last, local), local));
                 last = local;
                 if (local > to || times.Count == timesMax)
                 {
@@ -147,7 +147,7 @@ internal sealed class RRuleTimes : LocalTimes
             // Ical.Net hit the iteration limit. If the search already covered all supported years, the rule never fires
             // again.
             _budget?.Spend(periodsMax * _steps.PerPeriod);
-            if (!_isLimitWholeCalendar)
+            if (!_coversAllYears)
             {
                 throw TooManySteps();
             }
@@ -178,7 +178,7 @@ internal sealed class RRuleTimes : LocalTimes
         RecurrenceRule = new RecurrencePattern(_text.Rule),
     };
 
-    private static DateTime ClockOf(long local) =>
+    private static DateTime ToDateTime(long local) =>
         DateTime.SpecifyKind(DateTime.UnixEpoch, DateTimeKind.Unspecified).AddSeconds(local);
 
     /// <summary>All times of the rule in [<paramref name="From"/>, <paramref name="To"/>].</summary>
@@ -186,7 +186,7 @@ internal sealed class RRuleTimes : LocalTimes
     {
         public bool TryAtOrAfter(long local, out long found)
         {
-            found = NoneAhead;
+            found = NoneAfter;
             if (local < From || local > To)
             {
                 return false;
@@ -205,7 +205,7 @@ internal sealed class RRuleTimes : LocalTimes
 
         public bool TryAtOrBefore(long local, out long found)
         {
-            found = NoneBehind;
+            found = NoneBefore;
             if (local < From || local > To)
             {
                 return false;

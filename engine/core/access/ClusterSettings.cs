@@ -7,7 +7,7 @@ public sealed record PutSetting(string Name, ReadOnlyMemory<byte> Value) : Comma
 {
     /// <summary>
     /// The <see cref="HashOf"/> of the value to replace; null to replace any value. If the setting has another value,
-    /// the result is <see cref="ResultCode.Overtaken"/>.
+    /// the result is <see cref="ResultCode.ChangedConcurrently"/>.
     /// </summary>
     public ulong? Replaces { get; init; }
 
@@ -24,20 +24,20 @@ internal sealed class ClusterSettings : ISnapshotPart
     public ReadOnlyMemory<byte> Find(string name) => _all.GetValueOrDefault(name);
 
     /// <summary>All settings with a given name prefix, sorted by name.</summary>
-    public IReadOnlyList<KeyValuePair<string, ReadOnlyMemory<byte>>> List(string start) =>
-        [.. _all.Where(setting => setting.Key.StartsWith(start, StringComparison.Ordinal))];
+    public IReadOnlyList<KeyValuePair<string, ReadOnlyMemory<byte>>> List(string prefix) =>
+        [.. _all.Where(setting => setting.Key.StartsWith(prefix, StringComparison.Ordinal))];
 
     public Result Put(PutSetting put)
     {
         var isNew = !put.Value.IsEmpty && !_all.ContainsKey(put.Name);
-        if (!CommandBounds.Hold(put) || (isNew && _all.Count == Limits.SettingsMax))
+        if (!CommandBounds.IsValid(put) || (isNew && _all.Count == Limits.SettingsMax))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
 
         if (put.Replaces is { } expected && expected != PutSetting.HashOf(Find(put.Name)))
         {
-            return Result.Of(ResultCode.Overtaken);
+            return Result.Of(ResultCode.ChangedConcurrently);
         }
 
         if (put.Value.IsEmpty)
@@ -52,9 +52,9 @@ internal sealed class ClusterSettings : ISnapshotPart
         return Result.Of(ResultCode.Done);
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassAll(
+    public void SerializeFields(ref SnapshotFields fields) => fields.SerializeList(
         _all,
         new("", default),
-        static (ref fields, setting) => new(fields.Pass(setting.Key), fields.Pass(setting.Value)),
+        static (ref fields, setting) => new(fields.Serialize(setting.Key), fields.Serialize(setting.Value)),
         setting => _all.Add(setting.Key, setting.Value));
 }

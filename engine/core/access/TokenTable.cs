@@ -15,30 +15,30 @@ internal sealed class TokenTable : ISnapshotPart
     /// <summary>Creates a token and returns its ID in the result.</summary>
     public Result Create(CreateToken create)
     {
-        if (!CommandBounds.Hold(create))
+        if (!CommandBounds.IsValid(create))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
 
         // If a token with this secret already exists, treat the request as a retry, because two tokens with the same
         // secret would be indistinguishable.
-        if (All.FirstOrDefault(token => token.Hash.Span.SequenceEqual(create.Hash.Span)) is { } known)
+        if (All.FirstOrDefault(token => token.Hash.Span.SequenceEqual(create.Hash.Span)) is { } existing)
         {
-            return Result.Of(ResultCode.Duplicate, known.Number);
+            return Result.Of(ResultCode.Duplicate, existing.Number);
         }
 
         // The token that was used to log in may have been revoked while this command was in flight.
-        if (create.OpenedBy is > 0 and var opener && !Contains(opener))
+        if (create.OpenedBy is > 0 and var parent && !Contains(parent))
         {
             return Result.Of(ResultCode.TokenNotFound);
         }
 
-        Token[] alike = [.. All.Where(
+        Token[] sameName = [.. All.Where(
             token => token.Name == create.Name && token.OpenedBy is null == create.OpenedBy is null)];
-        var isFull = alike.Length == (create.OpenedBy is null ? Limits.TokensPerName : Limits.LoginsPerName);
+        var isFull = sameName.Length == (create.OpenedBy is null ? Limits.TokensPerName : Limits.LoginsPerName);
 
         // Any token can create logins, so logins must not keep an administrator from creating an API token.
-        var replaced = create.OpenedBy is not null ? (isFull ? alike[0] : null)
+        var replaced = create.OpenedBy is not null ? (isFull ? sameName[0] : null)
             : !isFull && All.Count == Limits.TokensMax ? All.FirstOrDefault(static token => token.OpenedBy is not null)
             : null;
         if (replaced is null && (isFull || All.Count == Limits.TokensMax))
@@ -46,11 +46,11 @@ internal sealed class TokenTable : ISnapshotPart
             return Result.Of(ResultCode.TooManyTokens);
         }
 
-        var made = new Token(++_lastNumber, create.Name, create.Hash.ToArray(), create.Grants.ToArray())
+        var created = new Token(++_lastNumber, create.Name, create.Hash.ToArray(), create.Grants.ToArray())
         {
             OpenedBy = create.OpenedBy,
         };
-        All = [.. All.Where(token => token != replaced), made];
+        All = [.. All.Where(token => token != replaced), created];
         return Result.Of(ResultCode.Done, _lastNumber);
     }
 
@@ -66,9 +66,9 @@ internal sealed class TokenTable : ISnapshotPart
     /// <summary>Revokes tokens by ID, and the logins created with them. Returns the number revoked.</summary>
     public int Revoke(long[] numbers)
     {
-        var (before, ended) = (All.Count, numbers.ToHashSet());
+        var (before, revokedIds) = (All.Count, numbers.ToHashSet());
         All = [.. All.Where(token =>
-            !ended.Contains(token.Number) && !(token.OpenedBy is { } opener && ended.Contains(opener)))];
+            !revokedIds.Contains(token.Number) && !(token.OpenedBy is { } parent && revokedIds.Contains(parent)))];
         return before - All.Count;
     }
 
@@ -76,14 +76,14 @@ internal sealed class TokenTable : ISnapshotPart
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _lastNumber = fields.Pass(_lastNumber);
-        All = fields.PassAll([.. All], new Token(0, "", default, default), static (ref fields, token) => new(
-            fields.Pass(token.Number),
-            fields.Pass(token.Name),
-            fields.Pass(token.Hash),
-            fields.Pass(token.Grants))
+        _lastNumber = fields.Serialize(_lastNumber);
+        All = fields.SerializeList([.. All], new Token(0, "", default, default), static (ref fields, token) => new(
+            fields.Serialize(token.Number),
+            fields.Serialize(token.Name),
+            fields.Serialize(token.Hash),
+            fields.Serialize(token.Grants))
         {
-            OpenedBy = fields.Pass(token.OpenedBy ?? NoLogin) is >= 0 and var opener ? opener : null,
+            OpenedBy = fields.Serialize(token.OpenedBy ?? NoLogin) is >= 0 and var parent ? parent : null,
         });
     }
 }

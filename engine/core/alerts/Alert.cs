@@ -32,12 +32,12 @@ public readonly record struct AlertKey(string Namespace, string Name, string Obj
 }
 
 /// <summary>Fires or updates alerts, and removes resolved alerts.</summary>
-/// <param name="Found">
+/// <param name="Firing">
 /// The firing alerts. An alert that already exists keeps its start time and silenced flag. New alerts are dropped when
 /// the table is full.
 /// </param>
-/// <param name="Over">Resolved alerts. Unknown keys are ignored.</param>
-public sealed record ChangeAlerts(Alert[] Found, AlertKey[] Over) : Command
+/// <param name="Resolved">Resolved alerts. Unknown keys are ignored.</param>
+public sealed record ChangeAlerts(Alert[] Firing, AlertKey[] Resolved) : Command
 {
     /// <summary>The notifications for this change.</summary>
     public NewNotification[] Notifications { get; init; } = [];

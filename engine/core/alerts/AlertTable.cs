@@ -3,61 +3,64 @@ namespace Sched.Engine;
 /// <summary>The firing alerts of all namespaces.</summary>
 internal sealed class AlertTable : ISnapshotPart
 {
-    private readonly SortedList<AlertKey, Alert> _open = new(AlertKey.Order);
+    private readonly SortedList<AlertKey, Alert> _firing = new(AlertKey.Order);
 
     /// <summary>All firing alerts, sorted by namespace.</summary>
-    public IReadOnlyList<Alert> All => [.. _open.Values];
+    public IReadOnlyList<Alert> All => [.. _firing.Values];
 
     /// <summary>Applies alert changes. The result contains the number of firing alerts.</summary>
     public Result Change(ChangeAlerts change)
     {
-        if (!Array.TrueForAll(change.Found, CommandBounds.Hold)
-            || !Array.TrueForAll(change.Notifications, CommandBounds.Hold))
+        if (!Array.TrueForAll(change.Firing, CommandBounds.IsValid)
+            || !Array.TrueForAll(change.Notifications, CommandBounds.IsValid))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
 
-        foreach (var key in change.Over)
+        foreach (var key in change.Resolved)
         {
-            _open.Remove(key);
+            _firing.Remove(key);
         }
 
-        foreach (var found in change.Found)
+        foreach (var alert in change.Firing)
         {
-            if (_open.TryGetValue(found.Key, out var known))
+            if (_firing.TryGetValue(alert.Key, out var existing))
             {
-                _open[found.Key] = found with { SinceMs = known.SinceMs, IsSilenced = known.IsSilenced };
+                _firing[alert.Key] = alert with { SinceMs = existing.SinceMs, IsSilenced = existing.IsSilenced };
             }
-            else if (_open.Count < Limits.AlertsMax)
+            else if (_firing.Count < Limits.AlertsMax)
             {
-                _open.Add(found.Key, found with { IsSilenced = false });
+                _firing.Add(alert.Key, alert with { IsSilenced = false });
             }
         }
 
-        return Result.Of(ResultCode.Done, _open.Count);
+        return Result.Of(ResultCode.Done, _firing.Count);
     }
 
-    public Result Quiet(SilenceAlert quiet)
+    public Result Silence(SilenceAlert silence)
     {
-        if (!_open.TryGetValue(quiet.Key, out var known))
+        if (!_firing.TryGetValue(silence.Key, out var existing))
         {
             return Result.Of(ResultCode.AlertNotFound);
         }
 
-        _open[quiet.Key] = known with { IsSilenced = quiet.IsSilenced };
+        _firing[silence.Key] = existing with { IsSilenced = silence.IsSilenced };
         return Result.Of(ResultCode.Done);
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassAll(
-        All, new Alert(new AlertKey("", "", ""), 0, 0), PassAlert, open => _open.Add(open.Key, open));
+    public void SerializeFields(ref SnapshotFields fields) => fields.SerializeList(
+        All, new Alert(new AlertKey("", "", ""), 0, 0), SerializeAlert, alert => _firing.Add(alert.Key, alert));
 
-    private static Alert PassAlert(ref SnapshotFields fields, Alert open) => new(
-        new AlertKey(fields.Pass(open.Key.Namespace), fields.Pass(open.Key.Name), fields.Pass(open.Key.Object)),
-        fields.Pass(open.SinceMs),
-        fields.Pass(open.Count))
+    private static Alert SerializeAlert(ref SnapshotFields fields, Alert alert) => new(
+        new AlertKey(
+            fields.Serialize(alert.Key.Namespace),
+            fields.Serialize(alert.Key.Name),
+            fields.Serialize(alert.Key.Object)),
+        fields.Serialize(alert.SinceMs),
+        fields.Serialize(alert.Count))
     {
-        Cause = fields.Pass(open.Cause),
-        UntilMs = fields.Pass(open.UntilMs),
-        IsSilenced = fields.Pass(open.IsSilenced),
+        Cause = fields.Serialize(alert.Cause),
+        UntilMs = fields.Serialize(alert.UntilMs),
+        IsSilenced = fields.Serialize(alert.IsSilenced),
     };
 }

@@ -18,55 +18,55 @@ public sealed record AckNotifications(long[] Numbers) : Command;
 /// <summary>Pending notifications.</summary>
 internal sealed class NotificationTable : ISnapshotPart
 {
-    private readonly Queue<Notification> _waiting = [];
+    private readonly Queue<Notification> _pending = [];
     private long _lastNumber;
 
     /// <summary>All pending notifications, oldest first.</summary>
-    public IReadOnlyList<Notification> All => [.. _waiting];
+    public IReadOnlyList<Notification> All => [.. _pending];
 
     /// <summary>
     /// When the table is full, the oldest notifications are dropped, because they are the least relevant.
     /// </summary>
-    public void Add(NewNotification[] notices, long nowMs)
+    public void Add(NewNotification[] notifications, long nowMs)
     {
-        foreach (var notice in notices)
+        foreach (var notification in notifications)
         {
-            if (_waiting.Count == Limits.NoticesMax)
+            if (_pending.Count == Limits.NotificationsMax)
             {
-                _waiting.Dequeue();
+                _pending.Dequeue();
             }
 
-            _waiting.Enqueue(new Notification(++_lastNumber, notice.Target, nowMs, notice.Body.ToArray()));
+            _pending.Enqueue(new Notification(++_lastNumber, notification.Target, nowMs, notification.Body.ToArray()));
         }
     }
 
     /// <summary>Removes acked notifications. The result value is the number still pending.</summary>
-    public Result Take(AckNotifications take)
+    public Result Ack(AckNotifications ack)
     {
-        var numbers = take.Numbers.ToHashSet();
-        for (var left = _waiting.Count; left > 0; left--)
+        var numbers = ack.Numbers.ToHashSet();
+        for (var left = _pending.Count; left > 0; left--)
         {
-            var notification = _waiting.Dequeue();
+            var notification = _pending.Dequeue();
             if (!numbers.Contains(notification.Number))
             {
-                _waiting.Enqueue(notification);
+                _pending.Enqueue(notification);
             }
         }
 
-        return Result.Of(ResultCode.Done, _waiting.Count);
+        return Result.Of(ResultCode.Done, _pending.Count);
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _lastNumber = fields.Pass(_lastNumber);
-        fields.PassAll(
-            _waiting,
+        _lastNumber = fields.Serialize(_lastNumber);
+        fields.SerializeList(
+            _pending,
             new Notification(0, "", 0, default),
             static (ref fields, notification) => new(
-                fields.Pass(notification.Number),
-                fields.Pass(notification.Target),
-                fields.Pass(notification.AtMs),
-                fields.Pass(notification.Body)),
-            _waiting.Enqueue);
+                fields.Serialize(notification.Number),
+                fields.Serialize(notification.Target),
+                fields.Serialize(notification.AtMs),
+                fields.Serialize(notification.Body)),
+            _pending.Enqueue);
     }
 }

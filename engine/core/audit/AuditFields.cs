@@ -7,24 +7,24 @@ internal static class AuditFields
 
     // Writes or reads one audit row. Do not reorder the arguments or initializers, because their order defines the
     // serialized format.
-    public static AuditRow Pass(ref SnapshotFields fields, AuditRow row) =>
+    public static AuditRow Serialize(ref SnapshotFields fields, AuditRow row) =>
         new(
-            fields.Pass(row.Action),
-            fields.Pass(row.Namespace),
-            fields.PassAll(row.Names, "", static (ref fields, name) => fields.Pass(name)))
+            fields.Serialize(row.Action),
+            fields.Serialize(row.Namespace),
+            fields.SerializeList(row.Names, "", static (ref fields, name) => fields.Serialize(name)))
         {
-            Number = fields.Pass(row.Number),
-            Caller = fields.Pass(row.Caller),
-            AtMs = fields.Pass(row.AtMs),
-            SteadyMs = fields.Pass(row.SteadyMs),
-            LastSeq = fields.Pass(row.LastSeq),
-            Jobs = fields.Pass(row.Jobs),
-            Before = fields.PassAll(row.Before, new("", ""), PassSetting),
-            After = fields.PassAll(row.After, new("", ""), PassSetting),
+            Number = fields.Serialize(row.Number),
+            Caller = fields.Serialize(row.Caller),
+            AtMs = fields.Serialize(row.AtMs),
+            SteadyMs = fields.Serialize(row.SteadyMs),
+            LastSeq = fields.Serialize(row.LastSeq),
+            Jobs = fields.Serialize(row.Jobs),
+            Before = fields.SerializeList(row.Before, new("", ""), SerializeSetting),
+            After = fields.SerializeList(row.After, new("", ""), SerializeSetting),
         };
 
-    public static ReadOnlySpan<byte> Encode(AuditRow row) => SnapshotFields.Encode([row], Blank, Pass).Span;
+    public static ReadOnlySpan<byte> Encode(AuditRow row) => SnapshotFields.Encode([row], Blank, Serialize).Span;
 
-    private static AuditSetting PassSetting(ref SnapshotFields fields, AuditSetting setting) =>
-        new(fields.Pass(setting.Name), fields.Pass(setting.Value));
+    private static AuditSetting SerializeSetting(ref SnapshotFields fields, AuditSetting setting) =>
+        new(fields.Serialize(setting.Name), fields.Serialize(setting.Value));
 }

@@ -6,7 +6,7 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed class AuditList(int rowsMax)
 {
-    private const int Shares = 4;
+    private const int CallerShareDivisor = 4;
 
     private readonly List<AuditRow> _rows = [];
     private readonly SortedDictionary<string, int> _counts = new(StringComparer.Ordinal);
@@ -18,8 +18,8 @@ internal sealed class AuditList(int rowsMax)
         var name = NameOf(row);
         if (_rows.Count == rowsMax)
         {
-            var hasShare = _counts.GetValueOrDefault(name) >= rowsMax / Shares;
-            RemoveAt(hasShare ? _rows.FindIndex(old => NameOf(old) == name) : 0);
+            var isOverShare = _counts.GetValueOrDefault(name) >= rowsMax / CallerShareDivisor;
+            RemoveAt(isOverShare ? _rows.FindIndex(old => NameOf(old) == name) : 0);
         }
 
         _rows.Add(row);
@@ -35,7 +35,7 @@ internal sealed class AuditList(int rowsMax)
     /// </summary>
     public static string NameOf(AuditRow row) => row.Caller.Split(" (")[0];
 
-    public void ForgetBefore(long steadyMs)
+    public void RemoveBefore(long steadyMs)
     {
         while (_rows.Count > 0 && _rows[0].SteadyMs <= steadyMs)
         {
@@ -44,12 +44,12 @@ internal sealed class AuditList(int rowsMax)
     }
 
     public void SerializeFields(ref SnapshotFields fields) =>
-        fields.PassLater(_rows, AuditFields.Blank, AuditFields.Pass, Add);
+        fields.SerializeDeferred(_rows, AuditFields.Blank, AuditFields.Serialize, Add);
 
-    private void RemoveAt(int place)
+    private void RemoveAt(int index)
     {
-        var name = NameOf(_rows[place]);
-        _rows.RemoveAt(place);
+        var name = NameOf(_rows[index]);
+        _rows.RemoveAt(index);
         if (--_counts[name] == 0)
         {
             _counts.Remove(name);

@@ -15,22 +15,22 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
 
     /// <summary>
     /// Captures the current values of the settings that a command is about to change, to be passed to
-    /// <see cref="Note"/> afterwards.
+    /// <see cref="Record"/> afterwards.
     /// </summary>
-    public AuditSetting[]? Look(Command command) => settings.Of(command);
+    public AuditSetting[]? CaptureSettings(Command command) => settings.Capture(command);
 
     /// <summary>Records what a command changed, if the command is audited.</summary>
-    public void Note(Command command, Result result, AuditSetting[]? before)
+    public void Record(Command command, Result result, AuditSetting[]? before)
     {
-        _changes.ForgetBefore(entry.SteadyMs - Limits.AuditKeptMs);
-        _logins.ForgetBefore(entry.SteadyMs - Limits.AuditKeptMs);
+        _changes.RemoveBefore(entry.SteadyMs - Limits.AuditKeptMs);
+        _logins.RemoveBefore(entry.SteadyMs - Limits.AuditKeptMs);
         var isApplied = result.Code is ResultCode.Done or ResultCode.LimitOverridden;
-        if (!isApplied || IsNormalWork || Describe(command, result, before) is not { } row)
+        if (!isApplied || IsLeaderCommand || Describe(command, result, before) is not { } row)
         {
             return;
         }
 
-        var after = settings.Of(command);
+        var after = settings.Capture(command);
         AuditSetting[] old = [.. (before ?? []).Except(after ?? [])];
         AuditSetting[] now = [.. (after ?? []).Except(before ?? [])];
         var hasChanged = (before is null && after is not null) || old.Length > 0 || now.Length > 0;
@@ -61,7 +61,7 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _lastNumber = fields.Pass(_lastNumber);
+        _lastNumber = fields.Serialize(_lastNumber);
         _changes.SerializeFields(ref fields);
         _logins.SerializeFields(ref fields);
     }
@@ -82,21 +82,21 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
             AuditAction.RevokeTokens, "", [revoke.Number == 0 ? revoke.Name : $"{revoke.Name} ({revoke.Number})"]),
         DeleteQueue delete => new AuditRow(AuditAction.DeleteQueue, delete.Namespace, [delete.Name]),
         DeleteNamespace delete => new AuditRow(AuditAction.DeleteNamespace, delete.Name, []),
-        SilenceAlert quiet => new AuditRow(
-            AuditAction.SilenceAlert, quiet.Key.Namespace, [quiet.Key.Name, quiet.Key.Object]),
+        SilenceAlert silence => new AuditRow(
+            AuditAction.SilenceAlert, silence.Key.Namespace, [silence.Key.Name, silence.Key.Object]),
         CancelJobs { IsByOwner: true } or RescheduleJobs { IsByOwner: true } or CancelByKey { Owner: not 0 } => null,
         CancelByKey cancel => new AuditRow(AuditAction.CancelJobs, cancel.Namespace, [$"unique-key={Utf8(cancel.Key)}"])
         {
             Jobs = result.Items.Length,
         },
-        CancelJobs cancel => OfJobs(AuditAction.CancelJobs, cancel.Namespace, cancel.Jobs, result),
-        RequeueJobs requeue => OfJobs(AuditAction.RequeueJobs, requeue.Namespace, requeue.Jobs, result),
-        RescheduleJobs change => OfJobs(AuditAction.RescheduleJobs, change.Namespace, change.Jobs, result),
-        MoveJobs move => OfJobs(AuditAction.MoveJobs, move.Namespace, move.Jobs, result) with
+        CancelJobs cancel => DescribeJobs(AuditAction.CancelJobs, cancel.Namespace, cancel.Jobs, result),
+        RequeueJobs requeue => DescribeJobs(AuditAction.RequeueJobs, requeue.Namespace, requeue.Jobs, result),
+        RescheduleJobs change => DescribeJobs(AuditAction.RescheduleJobs, change.Namespace, change.Jobs, result),
+        MoveJobs move => DescribeJobs(AuditAction.MoveJobs, move.Namespace, move.Jobs, result) with
         {
             After = [new AuditSetting("to", move.Queue)],
         },
-        DeleteJobs delete => OfJobs(AuditAction.DeleteJobs, delete.Namespace, delete.Jobs, result),
+        DeleteJobs delete => DescribeJobs(AuditAction.DeleteJobs, delete.Namespace, delete.Jobs, result),
         StartBulkOperation start => new AuditRow(AuditAction.StartBulkOperation, start.Namespace, [start.Id]),
         CloseBatch { Cancel: { } cancel } =>
             new AuditRow(AuditAction.StartBulkOperation, cancel.Namespace, [cancel.Id]),
@@ -107,10 +107,10 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
         InstallTimeZoneData install => new AuditRow(AuditAction.InstallTimeZoneData, "", [install.Version]),
         StepTime or RewindTime => new AuditRow(AuditAction.CorrectTime, "", []),
         ResumeCluster => new AuditRow(AuditAction.ResumeCluster, "", []),
-        RecordAuditEvent note => new AuditRow(note.Action, "", [note.Name]),
+        RecordAuditEvent audit => new AuditRow(audit.Action, "", [audit.Name]),
 
         SubmitJobs { Jobs: [{ Schedule.IsEmpty: false } run] } submit =>
-            OfJobs(AuditAction.TriggerSchedule, submit.Namespace, [new JobRef(run.Id)], result) with
+            DescribeJobs(AuditAction.TriggerSchedule, submit.Namespace, [new JobRef(run.Id)], result) with
             {
                 After = run.ContentHash == ContentHash.OfTrigger(null) ? [] : [new("payload", "overridden")],
             },
@@ -131,7 +131,7 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
             nameof(command), command, "The command is not classified for auditing."),
     };
 
-    private static AuditRow OfJobs(AuditAction action, string space, JobRef[] jobs, Result result)
+    private static AuditRow DescribeJobs(AuditAction action, string space, JobRef[] jobs, Result result)
     {
         int[] changed = [.. Enumerable.Range(0, jobs.Length).Where(i => result.Items[i].Code == ResultCode.Done)];
         return new AuditRow(action, space, [.. changed.Take(IdsMax).Select(i => Utf8(jobs[i].Id))])
@@ -146,18 +146,18 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
         command is RecordAuditEvent or CreateToken or RevokeTokens or PutSetting or DeleteQueue or DeleteNamespace
             or SilenceAlert or AcceptBatch or CloseBatch { Cancel: not null } or PutCalendar or DeleteCalendar;
 
-    private bool IsNormalWork => entry.Caller == EntryHeader.LeaderName;
+    private bool IsLeaderCommand => entry.Caller == EntryHeader.LeaderName;
 
     private void Add(AuditRow row)
     {
-        var isOfLogin = IsOfLogin(row);
-        if (isOfLogin && _logins.Rows.Any(known => IsRepeated(known, row)))
+        var isLogin = IsLoginEvent(row);
+        if (isLogin && _logins.Rows.Any(existing => IsRepeated(existing, row)))
         {
             return;
         }
 
-        var list = isOfLogin ? _logins : _changes;
-        if (row.Jobs > 0 && list.Rows.Count > 0 && list.Rows[^1] is var last && IsContinued(last, row))
+        var list = isLogin ? _logins : _changes;
+        if (row.Jobs > 0 && list.Rows.Count > 0 && list.Rows[^1] is var last && CanMerge(last, row))
         {
             row = last with
             {
@@ -177,17 +177,17 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
 
     // Logins, logouts and failed authentications go in a separate list. They are easy to trigger and must not evict
     // change events.
-    private static bool IsOfLogin(AuditRow row) => row.Action is AuditAction.LogIn or AuditAction.AuthFailed
+    private static bool IsLoginEvent(AuditRow row) => row.Action is AuditAction.LogIn or AuditAction.AuthFailed
         || (row.Action == AuditAction.RevokeTokens && AuditList.NameOf(row) == row.Names[0].Split(" (")[0]);
 
-    private static bool IsRepeated(AuditRow known, AuditRow row) =>
-        (known.Action, known.Caller) == (row.Action, row.Caller) && known.Names.SequenceEqual(row.Names)
-        && row.SteadyMs - known.SteadyMs < Limits.AuditLoginsJoinedMs;
+    private static bool IsRepeated(AuditRow existing, AuditRow row) =>
+        (existing.Action, existing.Caller) == (row.Action, row.Caller) && existing.Names.SequenceEqual(row.Names)
+        && row.SteadyMs - existing.SteadyMs < Limits.AuditLoginMergeMs;
 
     // Whether a new event should be merged into the previous event. One logical action can arrive as many commands,
     // because clients split long job lists and scripts change jobs one by one.
-    private static bool IsContinued(AuditRow last, AuditRow row) =>
+    private static bool CanMerge(AuditRow last, AuditRow row) =>
         (last.Action, last.Caller, last.Namespace) == (row.Action, row.Caller, row.Namespace)
         && last.After.SequenceEqual(row.After)
-        && row.SteadyMs - last.SteadyMs < Limits.AuditJoinedMs;
+        && row.SteadyMs - last.SteadyMs < Limits.AuditMergeMs;
 }

@@ -15,34 +15,34 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
     ];
 
     /// <summary>Returns null if the command changes no settings or its target does not exist.</summary>
-    public AuditSetting[]? Of(Command command) =>
-        AllOf(command) is { } all ? [.. all.Where(static setting => setting.Value.Length > 0)] : null;
+    public AuditSetting[]? Capture(Command command) =>
+        CaptureAll(command) is { } all ? [.. all.Where(static setting => setting.Value.Length > 0)] : null;
 
-    private AuditSetting[]? AllOf(Command command) => command switch
+    private AuditSetting[]? CaptureAll(Command command) => command switch
     {
-        PutNamespace put => OfNamespace(put.Name),
-        PutQueue put => OfQueue(put.Namespace, put.Name),
-        PauseQueue pause => OfQueue(pause.Namespace, pause.Name),
-        StartBulkOperation start => OfBulkOperation(start.Namespace, start.Id),
-        StopBulkOperation stop => OfBulkOperation(stop.Namespace, stop.Id),
+        PutNamespace put => CaptureNamespace(put.Name),
+        PutQueue put => CaptureQueue(put.Namespace, put.Name),
+        PauseQueue pause => CaptureQueue(pause.Namespace, pause.Name),
+        StartBulkOperation start => CaptureBulk(start.Namespace, start.Id),
+        StopBulkOperation stop => CaptureBulk(stop.Namespace, stop.Id),
         InstallTimeZoneData => [new("version", zones.File.Version), new("installation", Text(zones.File.Number))],
-        StepTime or RewindTime => [new("corrected_by", Span(entry.SteppedMs))],
+        StepTime or RewindTime => [new("corrected_by", Duration(entry.SteppedMs))],
         ResumeCluster => [new("held_leases", Text(entry.IsPaused))],
         _ => null,
     };
 
-    private AuditSetting[]? OfNamespace(string name) => !queues.TryFindNamespace(name, out var space) ? null :
+    private AuditSetting[]? CaptureNamespace(string name) => !queues.TryFindNamespace(name, out var space) ? null :
     [
         new("create_queues", Text(space.CreateQueues)),
-        new("min_schedule_interval", Span(space.ScheduleIntervalMs)),
-        new("max_queues", Unless(NamespaceLimits.Default.Queues, space.MayHave.Queues)),
-        new("max_schedules", Unless(NamespaceLimits.Default.Schedules, space.MayHave.Schedules)),
-        new("max_jobs", Unless(NamespaceLimits.Default.Jobs, space.MayHave.Jobs)),
-        new("max_bytes", Unless(NamespaceLimits.Default.PayloadBytes, space.MayHave.PayloadBytes)),
-        new("max_submits", Unless(NamespaceLimits.Default.SubmitsPerSecond, space.MayHave.SubmitsPerSecond)),
+        new("min_schedule_interval", Duration(space.ScheduleIntervalMs)),
+        new("max_queues", UnlessDefault(NamespaceLimits.Default.Queues, space.Quotas.Queues)),
+        new("max_schedules", UnlessDefault(NamespaceLimits.Default.Schedules, space.Quotas.Schedules)),
+        new("max_jobs", UnlessDefault(NamespaceLimits.Default.Jobs, space.Quotas.Jobs)),
+        new("max_bytes", UnlessDefault(NamespaceLimits.Default.PayloadBytes, space.Quotas.PayloadBytes)),
+        new("max_submits", UnlessDefault(NamespaceLimits.Default.SubmitsPerSecond, space.Quotas.SubmitsPerSecond)),
     ];
 
-    private AuditSetting[]? OfQueue(string spaceName, string name)
+    private AuditSetting[]? CaptureQueue(string spaceName, string name)
     {
         if (!queues.TryFindNamespace(spaceName, out var space) || !space.Queues.TryGetValue(name, out var number))
         {
@@ -56,32 +56,32 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
             new("paused", queue.IsPaused ? Text(true) : ""),
             new("note", queue.Note),
             new("max_attempts", Count(retry.MaxAttempts)),
-            new("backoff", Span(retry.BackoffMs)),
-            new("backoff_max", Span(retry.BackoffMaxMs)),
-            new("retry_delays", string.Join(' ', retry.Delays.Ms.ToArray().Select(Span))),
-            new("max_age", Span(retry.MaxAgeMs)),
-            new("run_timeout", retry.RunTimeoutMs == RunPolicy.NoLimitMs ? "none" : Span(retry.RunTimeoutMs)),
+            new("backoff", Duration(retry.BackoffMs)),
+            new("backoff_max", Duration(retry.BackoffMaxMs)),
+            new("retry_delays", string.Join(' ', retry.Delays.Ms.ToArray().Select(Duration))),
+            new("max_age", Duration(retry.MaxAgeMs)),
+            new("run_timeout", retry.RunTimeoutMs == RunPolicy.NoLimitMs ? "none" : Duration(retry.RunTimeoutMs)),
             new("max_concurrency", Count(limits.All.MaxConcurrency)),
             new("rate", Text(limits.All.Rate)),
             new("max_concurrency_per_key", Count(limits.PerKey.MaxConcurrency)),
             new("key_rate", Text(limits.PerKey.Rate)),
             new("declared_limits", Text(queue.Declared)),
-            new("retention", Span(queue.History.SucceededHours * RetentionPolicy.HourMs)),
-            new("failed_retention", Span(queue.History.FailedHours * RetentionPolicy.HourMs)),
-            new("aging", Span(queue.AgingMs)),
-            new("ordering", queue.Ordering == KeyOrdering.None ? "" : Word(queue.Ordering)),
+            new("retention", Duration(queue.History.SucceededHours * RetentionPolicy.HourMs)),
+            new("failed_retention", Duration(queue.History.FailedHours * RetentionPolicy.HourMs)),
+            new("aging", Duration(queue.AgingMs)),
+            new("ordering", queue.Ordering == KeyOrdering.None ? "" : EnumName(queue.Ordering)),
         ];
     }
 
-    private AuditSetting[]? OfBulkOperation(string space, string id) => bulk.Find(space, id) is not { } change ? null :
+    private AuditSetting[]? CaptureBulk(string space, string id) => bulk.Find(space, id) is not { } operation ? null :
     [
-        new("change", Word(change.Command.Change.Kind)),
-        new("to", change.Command.Change.Queue),
-        new("state", Word(change.State)),
+        new("change", EnumName(operation.Command.Change.Kind)),
+        new("to", operation.Command.Change.Queue),
+        new("state", EnumName(operation.State)),
     ];
 
     private static string Text(Rate rate) => rate.IsSet
-        ? $"{Text(rate.Count)}/{Span(rate.PeriodMs)} burst {Text(rate.Burst)}"
+        ? $"{Text(rate.Count)}/{Duration(rate.PeriodMs)} burst {Text(rate.Burst)}"
         : "";
 
     private static string Text(LimitKinds kinds) =>
@@ -91,15 +91,15 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 
-    private static string Word<T>(T value)
+    private static string EnumName<T>(T value)
         where T : struct, Enum => value.ToString().ToLowerInvariant();
 
-    private static string Unless(long usual, long number) => number == usual ? "" : Text(number);
+    private static string UnlessDefault(long defaultValue, long number) => number == defaultValue ? "" : Text(number);
 
     private static string Count(int number) => number == 0 ? "" : Text(number);
 
     // Formats a duration in the largest unit that divides it evenly, such as 90m.
-    private static string Span(long ms) =>
+    private static string Duration(long ms) =>
         ms == 0 ? ""
         : ms % 3_600_000 == 0 ? Text(ms / 3_600_000) + "h"
         : ms % 60_000 == 0 ? Text(ms / 60_000) + "m"

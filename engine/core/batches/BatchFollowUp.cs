@@ -17,8 +17,8 @@ internal struct BatchFollowUp : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Stage);
-        fields.Pass(ref ReservedBytes);
+        fields.Serialize(ref Stage);
+        fields.Serialize(ref ReservedBytes);
     }
 }
 
@@ -33,5 +33,5 @@ internal enum FollowUpStage : byte
     Waiting = 1,
 
     /// <summary>The follow-up is due and the leader must submit it.</summary>
-    Owed = 2,
+    Pending = 2,
 }

@@ -19,25 +19,25 @@ internal sealed class BatchHandler(
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        if (!CommandBounds.Hold(open.Batch) || open.Batch.Id.IsEmpty)
+        if (!CommandBounds.IsValid(open.Batch) || open.Batch.Id.IsEmpty)
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
 
         var run = -1;
-        if (open.Run != 0 && !(runs.TryGetSide(open.Run, out run)
-            && queues[runs.Sides.Peek(run).Terms.Queue].Namespace == space.Number
+        if (open.Run != 0 && !(runs.TryGetOptionSlot(open.Run, out run)
+            && queues[runs.OptionRows.Peek(run).Options.Queue].Namespace == space.Number
             && (batches.BatchOf(open.Run) is not { } other || other.Number == open.Run)))
         {
             return Result.Of(ResultCode.BatchNotFound);
         }
 
         var name = Encoding.UTF8.GetString(open.Batch.Id.Span);
-        if ((batches.OfRun(open.Run) ?? batches.Index.Find(space.Number, open.Batch.Id.Span)) is { } known)
+        if ((batches.FindByRun(open.Run) ?? batches.Index.Find(space.Number, open.Batch.Id.Span)) is { } existing)
         {
-            var isSame = known.ContentHash == open.Batch.ContentHash
-                && known.Name == name && (known.Run.Exists ? known.Number : 0) == open.Run;
-            return Result.Of(isSame ? ResultCode.Duplicate : ResultCode.BatchReused, known.Number);
+            var isSame = existing.ContentHash == open.Batch.ContentHash
+                && existing.Name == name && (existing.Run.Exists ? existing.Number : 0) == open.Run;
+            return Result.Of(isSame ? ResultCode.Duplicate : ResultCode.BatchReused, existing.Number);
         }
 
         if (run >= 0 && runs.TryGetSlot(open.Run, out var slot) && runs[slot].IsCancelling)
@@ -50,7 +50,7 @@ internal sealed class BatchHandler(
             return Result.Of(ResultCode.TooManyBatches);
         }
 
-        return run >= 0 ? OpenForRun(open, space, name, in runs.Sides.Peek(run).Terms) : Open(open, space, name);
+        return run >= 0 ? OpenForRun(open, space, name, in runs.OptionRows.Peek(run).Options) : Open(open, space, name);
     }
 
     public Result Close(CloseBatch close)
@@ -99,7 +99,7 @@ internal sealed class BatchHandler(
         }
 
         batches.Accept(batch);
-        scheduleRuns.NoteFinishedBatches();
+        scheduleRuns.RecordFinishedBatches();
         return Result.Of(ResultCode.Done, batch.Number);
     }
 
@@ -107,8 +107,8 @@ internal sealed class BatchHandler(
     // later.
     private Result Open(OpenBatch open, NamespaceState space, string name)
     {
-        var asked = open.Batch;
-        var (onFinishBytes, onSuccessBytes) = (asked.Spec.OnDead.Length, asked.Spec.OnSuccess.Length);
+        var request = open.Batch;
+        var (onFinishBytes, onSuccessBytes) = (request.Spec.OnDead.Length, request.Spec.OnSuccess.Length);
         var capacity = space.CapacityForSubmit(
             Math.Sign(onFinishBytes) + Math.Sign(onSuccessBytes), onFinishBytes + onSuccessBytes, entry.SteadyMs);
         if (capacity != ResultCode.Done)
@@ -121,13 +121,13 @@ internal sealed class BatchHandler(
         var record = new JobRecord
         {
             Seq = runs.NextSeq(),
-            Id = asked.Id,
+            Id = request.Id,
             Namespace = space.Number,
             SubmittedMs = entry.RequestMs,
-            Spec = asked.Spec,
+            Spec = request.Spec,
         };
         reads.Put(in record);
-        batches.Add(new BatchState(record.Seq, space.Number, name, asked.ContentHash)
+        batches.Add(new BatchState(record.Seq, space.Number, name, request.ContentHash)
         {
             OpenedBy = entry.Caller,
             OpenedMs = entry.RequestMs,
@@ -139,7 +139,7 @@ internal sealed class BatchHandler(
     }
 
     // Opens a batch with the run as its first job. The batch takes over the run's follow-ups and is exempt from quotas.
-    private Result OpenForRun(OpenBatch open, NamespaceState space, string name, in RunOptions terms)
+    private Result OpenForRun(OpenBatch open, NamespaceState space, string name, in RunOptions options)
     {
         batches.Add(new BatchState(open.Run, space.Number, name, open.Batch.ContentHash)
         {
@@ -147,10 +147,10 @@ internal sealed class BatchHandler(
             OpenedMs = entry.RequestMs,
             HasCommand = open.HasCommand,
             FirstJob = open.Run,
-            FirstQueue = queues[terms.Queue].Name,
+            FirstQueue = queues[options.Queue].Name,
             Members = 1,
-            OnFinish = BatchFollowUp.Of(terms.HasOnDead),
-            OnSuccess = BatchFollowUp.Of(terms.HasOnSuccess),
+            OnFinish = BatchFollowUp.Of(options.HasOnDead),
+            OnSuccess = BatchFollowUp.Of(options.HasOnSuccess),
             Run = new BatchScheduleRun { Exists = true },
         });
         return Result.Of(ResultCode.Done, open.Run);

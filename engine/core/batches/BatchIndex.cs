@@ -33,17 +33,18 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
         _byExpiry.Count > 0 && _byExpiry.Min.ExpiresMs <= entry.SteadyMs ? Find(_byExpiry.Min.Number) : null;
 
     /// <summary>Returns the namespace's earliest finalized batch, or null if there is none.</summary>
-    public BatchState? OldestFinal(uint space) => Find(Of(space)?.Final.Min.Number ?? 0);
+    public BatchState? OldestFinal(uint space) => Find(BatchesOf(space)?.Final.Min.Number ?? 0);
 
-    public int CountAll(uint space) => Of(space)?.All.Count ?? 0;
+    public int CountAll(uint space) => BatchesOf(space)?.All.Count ?? 0;
 
-    public int CountUnfinished(uint space) => Of(space)?.Unfinished ?? 0;
+    public int CountUnfinished(uint space) => BatchesOf(space)?.Unfinished ?? 0;
 
-    public bool IsOwing(uint space) => Of(space)?.Owing > 0;
+    public bool HasPendingFollowUp(uint space) => BatchesOf(space)?.WithPendingFollowUps > 0;
 
     /// <summary>A namespace's batches with sequence numbers below <paramref name="before"/>, newest first.</summary>
     public IEnumerable<BatchState> Newest(uint space, long before = long.MaxValue) =>
-        Of(space)?.All.GetViewBetween(0, Math.Max(0, before - 1)).Reverse().Select(number => _byNumber[number]) ?? [];
+        BatchesOf(space)?.All.GetViewBetween(0, Math.Max(0, before - 1)).Reverse()
+            .Select(number => _byNumber[number]) ?? [];
 
     /// <summary>
     /// The oldest open and the oldest failed batches of each namespace. A schedule run's batch is listed only if the
@@ -68,17 +69,17 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
     }
 
     /// <summary>Updates the indexes. Must be called after every change to a batch.</summary>
-    public void Update(BatchState batch) => Relist(batch, new BatchListing(
-        IsUnfinished: !batch.IsOver,
+    public void Update(BatchState batch) => Reindex(batch, new BatchListing(
+        IsUnfinished: !batch.IsFinished,
         IsOpen: batch is { Stage: BatchStage.Open, Run.Exists: false },
         HasFailed: batch.HasFailed && batch.Run is { Exists: false } or { State: RunState.Succeeded },
-        batch.IsOwing,
+        batch.HasPendingFollowUp,
         FinalSinceMs: batch.IsFinal ? batch.EndedMs : null,
         batch.ExpiresMs));
 
     public void Remove(BatchState batch)
     {
-        Relist(batch, default);
+        Reindex(batch, default);
         _byNumber.Remove(batch.Number);
         _numbers.Clear(batch.Number);
         if (_byName.GetValueOrDefault(KeyOf(batch)) == batch)
@@ -95,22 +96,22 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 
     public void Dispose() => _numbers.Dispose();
 
-    private void Relist(BatchState batch, BatchListing listing)
+    private void Reindex(BatchState batch, BatchListing listing)
     {
         entry.Effects.Changes?.Add(new StateChange(batch.Number, IsBatch: true, IsFinal: !listing.IsUnfinished));
         if (listing != batch.Listing)
         {
-            List(batch, change: -1);
+            UpdateIndexes(batch, change: -1);
             batch.Listing = listing;
-            List(batch, change: 1);
+            UpdateIndexes(batch, change: 1);
         }
     }
 
-    private void List(BatchState batch, int change)
+    private void UpdateIndexes(BatchState batch, int change)
     {
         var (batches, listing) = (_byNamespace[batch.Namespace], batch.Listing);
         batches.Unfinished += listing.IsUnfinished ? change : 0;
-        batches.Owing += listing.IsOwing ? change : 0;
+        batches.WithPendingFollowUps += listing.HasPendingFollowUp ? change : 0;
         Change(batches.Open, listing.IsOpen, batch.Number);
         Change(batches.Failed, listing.HasFailed, batch.Number);
         Change(batches.Final, listing.FinalSinceMs is not null, (listing.FinalSinceMs ?? 0, batch.Number));
@@ -120,7 +121,7 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
             _ = isListed && (change > 0 ? set.Add(item) : set.Remove(item));
     }
 
-    private NamespaceBatches? Of(uint space) => _byNamespace.GetValueOrDefault(space);
+    private NamespaceBatches? BatchesOf(uint space) => _byNamespace.GetValueOrDefault(space);
 
     private long KeyOf(BatchState batch) => KeyOf(batch.Namespace, Encoding.UTF8.GetBytes(batch.Name));
 
@@ -128,7 +129,7 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
 
     /// <summary>Records which counters and sets currently include a batch.</summary>
     internal readonly record struct BatchListing(
-        bool IsUnfinished, bool IsOpen, bool HasFailed, bool IsOwing, long? FinalSinceMs, long ExpiresMs);
+        bool IsUnfinished, bool IsOpen, bool HasFailed, bool HasPendingFollowUp, long? FinalSinceMs, long ExpiresMs);
 
     private sealed class NamespaceBatches
     {
@@ -137,6 +138,6 @@ internal sealed class BatchIndex(ApplyContext entry) : IDisposable
         public SortedSet<long> Failed { get; } = [];
         public SortedSet<(long SinceMs, long Number)> Final { get; } = [];
         public int Unfinished { get; set; }
-        public int Owing { get; set; }
+        public int WithPendingFollowUps { get; set; }
     }
 }

@@ -15,9 +15,9 @@ internal struct BatchJobRange : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref First);
-        fields.Pass(ref Batch);
-        fields.Pass(ref Count);
-        fields.Pass(ref IsFollowUp);
+        fields.Serialize(ref First);
+        fields.Serialize(ref Batch);
+        fields.Serialize(ref Count);
+        fields.Serialize(ref IsFollowUp);
     }
 }

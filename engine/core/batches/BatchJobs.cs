@@ -107,9 +107,9 @@ internal sealed class BatchJobs(BatchIndex index) : IDisposable
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.Pass(_ranges);
-        _staleRanges = fields.Pass(_staleRanges);
-        fields.Pass(_dead);
+        fields.Serialize(_ranges);
+        _staleRanges = fields.Serialize(_staleRanges);
+        fields.Serialize(_dead);
     }
 
     public void Dispose()

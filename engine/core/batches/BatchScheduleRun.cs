@@ -32,13 +32,13 @@ internal struct BatchScheduleRun : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Exists);
-        fields.Pass(ref IsCounted);
-        fields.Pass(ref State);
-        fields.Pass(ref Recorded);
-        fields.Pass(ref Day);
-        fields.Pass(ref RunMs);
-        fields.Pass(ref Schedule);
-        fields.Pass(ref StartedMs);
+        fields.Serialize(ref Exists);
+        fields.Serialize(ref IsCounted);
+        fields.Serialize(ref State);
+        fields.Serialize(ref Recorded);
+        fields.Serialize(ref Day);
+        fields.Serialize(ref RunMs);
+        fields.Serialize(ref Schedule);
+        fields.Serialize(ref StartedMs);
     }
 }

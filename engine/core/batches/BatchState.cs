@@ -83,7 +83,7 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     /// </summary>
     public BatchIndex.BatchListing Listing;
 
-    public bool IsOver => Stage is BatchStage.Done or BatchStage.Cancelled;
+    public bool IsFinished => Stage is BatchStage.Done or BatchStage.Cancelled;
 
     public long Live => Members - Rejected - Ended.Sum();
 
@@ -91,11 +91,12 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
     /// Whether jobs can be added. A completed batch accepts jobs again while one of its jobs is requeued and
     /// unfinished, so that the requeued job can add jobs as it did on its first run.
     /// </summary>
-    public bool TakesJobs => !IsOver || (Stage == BatchStage.Done && Live > 0);
+    public bool AcceptsJobs => !IsFinished || (Stage == BatchStage.Done && Live > 0);
 
     public bool IsComplete => Stage == BatchStage.Done && Live == 0;
 
-    public bool IsOwing => OnFinish.Stage == FollowUpStage.Owed || OnSuccess.Stage == FollowUpStage.Owed;
+    public bool HasPendingFollowUp =>
+        OnFinish.Stage == FollowUpStage.Pending || OnSuccess.Stage == FollowUpStage.Pending;
 
     /// <summary>
     /// Whether the batch has failed. <see cref="OnSuccess"/> is then withheld until the failed jobs are requeued or
@@ -118,7 +119,7 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
         Math.Max(OutcomesExpireMs, Dead > 0 ? DeadExpireMs : 0));
 
     /// <summary>The outcome of a schedule run together with all the jobs that it added.</summary>
-    public RunState EndOfRun => Run.State switch
+    public RunState RunOutcome => Run.State switch
     {
         RunState.Dead or RunState.Unknown => Run.State,
         RunState.Succeeded when Stage != BatchStage.Cancelled => HasFailed ? RunState.Dead : RunState.Succeeded,
@@ -126,7 +127,7 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
         _ => Stage == BatchStage.Cancelled ? RunState.Cancelled : Run.State,
     };
 
-    private bool IsIdle => IsOver && Live == 0 && !IsOwing;
+    private bool IsIdle => IsFinished && Live == 0 && !HasPendingFollowUp;
 
     private long Dead => Ended[(int)RunState.Dead] + Ended[(int)RunState.Unknown];
 
@@ -159,7 +160,7 @@ internal sealed class BatchState(long number, uint space, string name, ulong con
 
     public BatchView View() => new(number, space, name)
     {
-        IsOfRun = Run.Exists,
+        BelongsToRun = Run.Exists,
         HasRunFailed = Run.Exists && Stage != BatchStage.Open && Run.State != RunState.Succeeded,
         Stage = Stage,
         OpenedBy = OpenedBy,

@@ -5,8 +5,8 @@ internal sealed partial class BatchTable : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.PassLater(
-            Index.All.Select(static batch => batch.Freeze()), new BatchState(0, 0, "", 0), PassBatch, Restore);
+        fields.SerializeDeferred(
+            Index.All.Select(static batch => batch.Freeze()), new BatchState(0, 0, "", 0), SerializeBatch, Restore);
         Members.SerializeFields(ref fields);
     }
 
@@ -15,43 +15,43 @@ internal sealed partial class BatchTable : ISnapshotPart
         Index.Add(batch);
         foreach (var kind in (ReadOnlySpan<FollowUpKind>)[FollowUpKind.OnBatchEnd, FollowUpKind.OnBatchSuccess])
         {
-            if (batch.FollowUpOf(kind).Stage == FollowUpStage.Owed)
+            if (batch.FollowUpOf(kind).Stage == FollowUpStage.Pending)
             {
-                _owed.Add((batch.Number, kind));
+                _pending.Add((batch.Number, kind));
             }
         }
     }
 
     // Writes or reads one batch. Do not reorder the arguments or initializers, because their order defines the
     // serialized format.
-    private static BatchState PassBatch(ref SnapshotFields fields, BatchState batch) => new(
-        fields.Pass(batch.Number),
-        fields.Pass(batch.Namespace),
-        fields.Pass(batch.Name),
-        fields.Pass(batch.ContentHash))
+    private static BatchState SerializeBatch(ref SnapshotFields fields, BatchState batch) => new(
+        fields.Serialize(batch.Number),
+        fields.Serialize(batch.Namespace),
+        fields.Serialize(batch.Name),
+        fields.Serialize(batch.ContentHash))
     {
-        Stage = fields.Pass(batch.Stage),
-        OpenedBy = fields.Pass(batch.OpenedBy),
-        OpenedMs = fields.Pass(batch.OpenedMs),
-        HasCommand = fields.Pass(batch.HasCommand),
-        AddedMs = fields.Pass(batch.AddedMs),
-        DoneMs = fields.Pass(batch.DoneMs),
-        EndedMs = fields.Pass(batch.EndedMs),
-        OutcomesExpireMs = fields.Pass(batch.OutcomesExpireMs),
-        DeadExpireMs = fields.Pass(batch.DeadExpireMs),
-        Blocking = fields.Pass(batch.Blocking),
-        FirstJob = fields.Pass(batch.FirstJob),
-        FirstQueue = fields.Pass(batch.FirstQueue),
-        LastJob = fields.Pass(batch.LastJob),
-        Members = fields.Pass(batch.Members),
-        Ended = fields.Pass(batch.Ended),
-        Dismissed = fields.Pass(batch.Dismissed),
-        Rejected = fields.Pass(batch.Rejected),
-        HasSuccess = fields.Pass(batch.HasSuccess),
-        IsAccepted = fields.Pass(batch.IsAccepted),
-        Ranges = fields.Pass(batch.Ranges),
-        OnFinish = fields.PassRow(batch.OnFinish),
-        OnSuccess = fields.PassRow(batch.OnSuccess),
-        Run = fields.PassRow(batch.Run),
+        Stage = fields.Serialize(batch.Stage),
+        OpenedBy = fields.Serialize(batch.OpenedBy),
+        OpenedMs = fields.Serialize(batch.OpenedMs),
+        HasCommand = fields.Serialize(batch.HasCommand),
+        AddedMs = fields.Serialize(batch.AddedMs),
+        DoneMs = fields.Serialize(batch.DoneMs),
+        EndedMs = fields.Serialize(batch.EndedMs),
+        OutcomesExpireMs = fields.Serialize(batch.OutcomesExpireMs),
+        DeadExpireMs = fields.Serialize(batch.DeadExpireMs),
+        Blocking = fields.Serialize(batch.Blocking),
+        FirstJob = fields.Serialize(batch.FirstJob),
+        FirstQueue = fields.Serialize(batch.FirstQueue),
+        LastJob = fields.Serialize(batch.LastJob),
+        Members = fields.Serialize(batch.Members),
+        Ended = fields.Serialize(batch.Ended),
+        Dismissed = fields.Serialize(batch.Dismissed),
+        Rejected = fields.Serialize(batch.Rejected),
+        HasSuccess = fields.Serialize(batch.HasSuccess),
+        IsAccepted = fields.Serialize(batch.IsAccepted),
+        Ranges = fields.Serialize(batch.Ranges),
+        OnFinish = fields.SerializeRow(batch.OnFinish),
+        OnSuccess = fields.SerializeRow(batch.OnSuccess),
+        Run = fields.SerializeRow(batch.Run),
     };
 }

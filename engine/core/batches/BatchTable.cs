@@ -11,7 +11,7 @@ internal sealed partial class BatchTable : IDisposable
 
     private readonly ApplyContext _entry;
     private readonly QueueTable _queues;
-    private readonly SortedSet<(long Batch, FollowUpKind Kind)> _owed = [];
+    private readonly SortedSet<(long Batch, FollowUpKind Kind)> _pending = [];
 
     // Batches of schedule runs that finished during the current command.
     private readonly Queue<BatchState> _finishedRuns = [];
@@ -28,14 +28,15 @@ internal sealed partial class BatchTable : IDisposable
     public BatchJobs Members { get; }
 
     /// <summary>The batch follow-ups that the leader has yet to submit.</summary>
-    public IEnumerable<FollowUp> FollowUps => _owed.Select(static owed => new FollowUp(owed.Batch, 0, owed.Kind));
+    public IEnumerable<FollowUp> FollowUps =>
+        _pending.Select(static pending => new FollowUp(pending.Batch, 0, pending.Kind));
 
     /// <summary>The batch of a job; null if it has none.</summary>
     public BatchState? BatchOf(long seq) =>
-        Index.Count == 0 ? null : OfRun(seq) ?? Index.Find(Members.RangeOf(seq).Batch);
+        Index.Count == 0 ? null : FindByRun(seq) ?? Index.Find(Members.RangeOf(seq).Batch);
 
     /// <summary>The batch that a schedule run opened; null if there is none.</summary>
-    public BatchState? OfRun(long seq) => Index.Find(seq) is { Run.Exists: true } batch ? batch : null;
+    public BatchState? FindByRun(long seq) => Index.Find(seq) is { Run.Exists: true } batch ? batch : null;
 
     public bool TryTakeFinishedRun([NotNullWhen(true)] out BatchState? batch) => _finishedRuns.TryDequeue(out batch);
 
@@ -85,7 +86,7 @@ internal sealed partial class BatchTable : IDisposable
     public void Withdraw(BatchState batch, bool isRejected)
     {
         _ = isRejected ? batch.Rejected++ : batch.Members--;
-        NoteProgress(batch);
+        RecordProgress(batch);
     }
 
     /// <summary>Counts the outcome of a job, if it belongs to a batch.</summary>
@@ -93,7 +94,7 @@ internal sealed partial class BatchTable : IDisposable
     /// <param name="state">Its outcome.</param>
     /// <param name="expiresMs">When the outcome expires, on the steady clock.</param>
     /// <param name="isBlocking">Whether the job blocks its key, and is retained for as long as it does.</param>
-    public void NoteEnd(long seq, RunState state, long expiresMs, bool isBlocking = false)
+    public void RecordOutcome(long seq, RunState state, long expiresMs, bool isBlocking = false)
     {
         if (BatchOf(seq) is not { } batch)
         {
@@ -122,7 +123,7 @@ internal sealed partial class BatchTable : IDisposable
         }
 
         batch.Count(state, 1);
-        NoteProgress(batch);
+        RecordProgress(batch);
     }
 
     /// <summary>
@@ -132,7 +133,7 @@ internal sealed partial class BatchTable : IDisposable
     /// <param name="state">The previous outcome, which is removed from the batch's counts.</param>
     /// <param name="isDismissed">Whether the new outcome is <see cref="RunState.Cancelled"/>.</param>
     /// <param name="wasBlocking">Whether the job blocked its key.</param>
-    public void ForgetEnd(long seq, RunState state, bool isDismissed, bool wasBlocking)
+    public void RemoveOutcome(long seq, RunState state, bool isDismissed, bool wasBlocking)
     {
         if (BatchOf(seq) is not { } batch)
         {
@@ -161,7 +162,7 @@ internal sealed partial class BatchTable : IDisposable
         if (batch.Stage == BatchStage.Open)
         {
             batch.Stage = BatchStage.Closed;
-            NoteProgress(batch);
+            RecordProgress(batch);
         }
     }
 
@@ -170,7 +171,7 @@ internal sealed partial class BatchTable : IDisposable
     {
         Invariant.Holds(batch.IsComplete);
         batch.IsAccepted = true;
-        NoteProgress(batch);
+        RecordProgress(batch);
     }
 
     /// <summary>Drops the follow-ups of a batch. The caller cancels its jobs.</summary>
@@ -185,7 +186,7 @@ internal sealed partial class BatchTable : IDisposable
     /// <summary>Removes a batch's follow-up from the pending list. Returns false if it was not pending.</summary>
     public bool TakeFollowUp(long number, FollowUpKind kind)
     {
-        if (Index.Find(number) is not { } batch || batch.FollowUpOf(kind).Stage != FollowUpStage.Owed)
+        if (Index.Find(number) is not { } batch || batch.FollowUpOf(kind).Stage != FollowUpStage.Pending)
         {
             return false;
         }
@@ -225,7 +226,7 @@ internal sealed partial class BatchTable : IDisposable
         Index.Dispose();
     }
 
-    private void NoteProgress(BatchState batch)
+    private void RecordProgress(BatchState batch)
     {
         batch.EndedMs = _entry.SteadyMs;
         if (batch is { Live: 0, Stage: BatchStage.Closed or BatchStage.Done })
@@ -247,25 +248,25 @@ internal sealed partial class BatchTable : IDisposable
         batch.Stage = BatchStage.Done;
 
         // For a schedule run, the batch-end follow-up is the schedule's on_dead job, so it only runs on failure.
-        if (!batch.Run.Exists || batch.EndOfRun is RunState.Dead or RunState.Unknown)
+        if (!batch.Run.Exists || batch.RunOutcome is RunState.Dead or RunState.Unknown)
         {
-            Owe(batch, FollowUpKind.OnBatchEnd);
+            MarkPending(batch, FollowUpKind.OnBatchEnd);
         }
 
         if (!batch.HasFailed)
         {
-            Owe(batch, FollowUpKind.OnBatchSuccess);
+            MarkPending(batch, FollowUpKind.OnBatchSuccess);
         }
     }
 
-    private void Owe(BatchState batch, FollowUpKind kind)
+    private void MarkPending(BatchState batch, FollowUpKind kind)
     {
         ref var followUp = ref batch.FollowUpOf(kind);
         if (followUp.Stage == FollowUpStage.Waiting)
         {
-            followUp.Stage = FollowUpStage.Owed;
-            _owed.Add((batch.Number, kind));
-            _entry.ToggleFact(HashOf(batch.Number, kind));
+            followUp.Stage = FollowUpStage.Pending;
+            _pending.Add((batch.Number, kind));
+            _entry.ToggleStateHash(HashOf(batch.Number, kind));
             _entry.Effects.FollowUps.Add(new FollowUp(batch.Number, 0, kind));
         }
     }
@@ -278,9 +279,9 @@ internal sealed partial class BatchTable : IDisposable
 
     private void Drop(BatchState batch, FollowUpKind kind)
     {
-        if (_owed.Remove((batch.Number, kind)))
+        if (_pending.Remove((batch.Number, kind)))
         {
-            _entry.ToggleFact(HashOf(batch.Number, kind));
+            _entry.ToggleStateHash(HashOf(batch.Number, kind));
         }
 
         Reserve(batch, batch.FollowUpOf(kind), -1);

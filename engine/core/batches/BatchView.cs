@@ -12,7 +12,7 @@ public sealed record BatchView(long Number, uint Namespace, string Name)
     /// Whether a schedule run opened this batch. If so, the run is the batch's first job and shares its sequence
     /// number.
     /// </summary>
-    public bool IsOfRun { get; init; }
+    public bool BelongsToRun { get; init; }
 
     /// <summary>Whether the run that opened this batch finished unsuccessfully.</summary>
     public bool HasRunFailed { get; init; }

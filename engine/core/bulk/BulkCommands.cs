@@ -22,7 +22,7 @@ public sealed record StartBulkOperation(
     public long Total { get; init; }
 
     /// <summary>Cancels the jobs of a batch.</summary>
-    public static StartBulkOperation CancelOf(string space, BatchView batch, bool isForced = false) => new(
+    public static StartBulkOperation ForBatchCancellation(string space, BatchView batch, bool isForced = false) => new(
         space, $"{BatchCancellationPrefix}{batch.Number}", new BulkAction(BulkKind.Cancel, IsForced: isForced),
         new BulkScope("", 0, IsFailed: false, batch.Number), default)
     {
@@ -34,8 +34,8 @@ public sealed record StartBulkOperation(
 /// <param name="Change">The bulk operation's number.</param>
 /// <param name="Step">The step number, starting at 1. Makes the step idempotent.</param>
 /// <param name="Runs">The runs to change; at most <see cref="Limits.RunsPerBulkStep"/>.</param>
-/// <param name="Place">The search cursor; empty when the search is complete. Opaque to the engine.</param>
-public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemory<byte> Place) : Command;
+/// <param name="Cursor">The search cursor; empty when the search is complete. Opaque to the engine.</param>
+public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemory<byte> Cursor) : Command;
 
 /// <summary>Stops a bulk operation. Changes already made are not rolled back.</summary>
 public sealed record StopBulkOperation(string Namespace, string Id) : Command;
@@ -43,14 +43,14 @@ public sealed record StopBulkOperation(string Namespace, string Id) : Command;
 /// <summary>What a bulk operation does to each job.</summary>
 /// <param name="Kind">The kind of action.</param>
 /// <param name="Queue">For <see cref="BulkKind.Move"/>: the new queue.</param>
-/// <param name="OverMs">
+/// <param name="SpreadMs">
 /// For <see cref="BulkKind.Requeue"/>: the period over which the jobs' new due times are spread, in ms.
 /// </param>
 /// <param name="IsForced">
 /// For <see cref="BulkKind.Cancel"/>: revokes leases immediately. For <see cref="BulkKind.Requeue"/>: also requeues
 /// jobs that may have run.
 /// </param>
-public sealed record BulkAction(BulkKind Kind, string Queue = "", long OverMs = 0, bool IsForced = false);
+public sealed record BulkAction(BulkKind Kind, string Queue = "", long SpreadMs = 0, bool IsForced = false);
 
 public enum BulkKind : byte
 {

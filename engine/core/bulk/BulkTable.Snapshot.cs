@@ -8,47 +8,47 @@ internal sealed partial class BulkTable : ISnapshotPart
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _lastNumber = fields.Pass(_lastNumber);
-        fields.PassAll(Changes, new BulkView(0, NoCommand), PassChange, Insert);
+        _lastNumber = fields.Serialize(_lastNumber);
+        fields.SerializeList(All, new BulkView(0, NoCommand), SerializeOperation, Insert);
     }
 
     // Writes or reads one bulk operation. Do not reorder the arguments or initializers, because their order defines the
     // serialized format.
-    private static BulkView PassChange(ref SnapshotFields fields, BulkView change) =>
-        new(fields.Pass(change.Number), PassCommand(ref fields, change.Command))
+    private static BulkView SerializeOperation(ref SnapshotFields fields, BulkView operation) =>
+        new(fields.Serialize(operation.Number), SerializeCommand(ref fields, operation.Command))
         {
-            State = fields.Pass(change.State),
-            Steps = fields.Pass(change.Steps),
-            Place = fields.Pass(change.Place),
-            Changed = fields.Pass(change.Changed),
-            Rejections = fields.PassAll([.. change.Rejections], default, PassRejection),
-            StartedMs = fields.Pass(change.StartedMs),
-            StartedBy = fields.Pass(change.StartedBy),
-            EndedMs = fields.Pass(change.EndedMs),
-            LastSeq = fields.Pass(change.LastSeq),
-            LastOutcome = fields.Pass(change.LastOutcome),
-            NextToken = fields.Pass(change.NextToken),
+            State = fields.Serialize(operation.State),
+            Steps = fields.Serialize(operation.Steps),
+            Cursor = fields.Serialize(operation.Cursor),
+            Changed = fields.Serialize(operation.Changed),
+            Rejections = fields.SerializeList([.. operation.Rejections], default, SerializeRejection),
+            StartedMs = fields.Serialize(operation.StartedMs),
+            StartedBy = fields.Serialize(operation.StartedBy),
+            EndedMs = fields.Serialize(operation.EndedMs),
+            LastSeq = fields.Serialize(operation.LastSeq),
+            LastOutcome = fields.Serialize(operation.LastOutcome),
+            NextToken = fields.Serialize(operation.NextToken),
         };
 
-    private static StartBulkOperation PassCommand(ref SnapshotFields fields, StartBulkOperation start) => new(
-        fields.Pass(start.Namespace),
-        fields.Pass(start.Id),
+    private static StartBulkOperation SerializeCommand(ref SnapshotFields fields, StartBulkOperation start) => new(
+        fields.Serialize(start.Namespace),
+        fields.Serialize(start.Id),
         new BulkAction(
-            fields.Pass(start.Change.Kind),
-            fields.Pass(start.Change.Queue),
-            fields.Pass(start.Change.OverMs),
-            fields.Pass(start.Change.IsForced)),
+            fields.Serialize(start.Change.Kind),
+            fields.Serialize(start.Change.Queue),
+            fields.Serialize(start.Change.SpreadMs),
+            fields.Serialize(start.Change.IsForced)),
         new BulkScope(
-            fields.Pass(start.Scope.Queue),
-            fields.Pass(start.Scope.States),
-            fields.Pass(start.Scope.IsFailed),
-            fields.Pass(start.Scope.Batch)),
-        fields.Pass(start.Filter))
+            fields.Serialize(start.Scope.Queue),
+            fields.Serialize(start.Scope.States),
+            fields.Serialize(start.Scope.IsFailed),
+            fields.Serialize(start.Scope.Batch)),
+        fields.Serialize(start.Filter))
     {
-        Total = fields.Pass(start.Total),
-        Restrictions = new() { WithoutCommands = fields.Pass(start.Restrictions.WithoutCommands) },
+        Total = fields.Serialize(start.Total),
+        Restrictions = new() { WithoutCommands = fields.Serialize(start.Restrictions.WithoutCommands) },
     };
 
-    private static BulkRejection PassRejection(ref SnapshotFields fields, BulkRejection rejection) =>
-        new(fields.Pass(rejection.Code), fields.Pass(rejection.Count));
+    private static BulkRejection SerializeRejection(ref SnapshotFields fields, BulkRejection rejection) =>
+        new(fields.Serialize(rejection.Code), fields.Serialize(rejection.Count));
 }

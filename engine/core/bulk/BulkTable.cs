@@ -8,7 +8,7 @@ internal sealed partial class BulkTable(ApplyContext entry)
 {
     private const int ExpiredPerAdvance = 1_000;
 
-    private readonly SortedDictionary<long, BulkView> _changes = [];
+    private readonly SortedDictionary<long, BulkView> _operations = [];
 
     // Secondary indexes, to avoid scanning the operations of all namespaces.
     private readonly SortedDictionary<string, SortedSet<long>> _byNamespace = new(StringComparer.Ordinal);
@@ -18,29 +18,30 @@ internal sealed partial class BulkTable(ApplyContext entry)
     private long _lastNumber;
 
     /// <summary>All operations, oldest first.</summary>
-    public IReadOnlyList<BulkView> Changes => [.. _changes.Values];
+    public IReadOnlyList<BulkView> All => [.. _operations.Values];
 
     /// <summary>The running operations of all namespaces, oldest first.</summary>
-    public BulkView[] Running => [.. _running.Select(number => _changes[number])];
+    public BulkView[] Running => [.. _running.Select(number => _operations[number])];
 
     /// <summary>The operations of a namespace, oldest first.</summary>
     public BulkView[] Of(string space) =>
-        _byNamespace.TryGetValue(space, out var numbers) ? [.. numbers.Select(number => _changes[number])] : [];
+        _byNamespace.TryGetValue(space, out var numbers) ? [.. numbers.Select(number => _operations[number])] : [];
 
     /// <summary>Whether the namespace has reached its limit for this kind of operation.</summary>
     public bool IsFull(StartBulkOperation start)
     {
-        var changes = Of(start.Namespace);
-        var cancellations = changes.Count(IsRunningCancellation);
+        var operations = Of(start.Namespace);
+        var cancellations = operations.Count(IsRunningCancellation);
         return start.Scope.Batch != 0
             ? cancellations >= Limits.BatchCancellationsRunning
-            : changes.Length - cancellations >= Limits.BulkOperationsKept
-                || changes.Count(IsRunning) - cancellations >= Limits.BulkOperationsRunning;
+            : operations.Length - cancellations >= Limits.BulkOperationsKept
+                || operations.Count(IsRunning) - cancellations >= Limits.BulkOperationsRunning;
     }
 
-    public BulkView? Find(long number) => _changes.GetValueOrDefault(number);
+    public BulkView? Find(long number) => _operations.GetValueOrDefault(number);
 
-    public BulkView? Find(string space, string id) => Array.FindLast(Of(space), change => change.Command.Id == id);
+    public BulkView? Find(string space, string id) =>
+        Array.FindLast(Of(space), operation => operation.Command.Id == id);
 
     /// <summary>
     /// Returns the batch's existing cancellation if it is still running, unless the new request upgrades it to a forced
@@ -48,23 +49,23 @@ internal sealed partial class BulkTable(ApplyContext entry)
     /// </summary>
     public BulkView? FindOrReplace(StartBulkOperation cancellation)
     {
-        if (Find(cancellation.Namespace, cancellation.Id) is not { } known)
+        if (Find(cancellation.Namespace, cancellation.Id) is not { } existing)
         {
             return null;
         }
 
-        if (IsRunningCancellation(known) && (known.Command.Change.IsForced || !cancellation.Change.IsForced))
+        if (IsRunningCancellation(existing) && (existing.Command.Change.IsForced || !cancellation.Change.IsForced))
         {
-            return known;
+            return existing;
         }
 
-        Remove(known);
+        Remove(existing);
         return null;
     }
 
     public BulkView Add(StartBulkOperation start, long lastSeq, long lastOutcome, FencingToken nextToken)
     {
-        var change = new BulkView(++_lastNumber, Own(start))
+        var operation = new BulkView(++_lastNumber, WithCopiedFilter(start))
         {
             State = BulkState.Running,
             StartedMs = entry.ClockMs,
@@ -73,26 +74,26 @@ internal sealed partial class BulkTable(ApplyContext entry)
             LastOutcome = lastOutcome,
             NextToken = nextToken,
         };
-        Insert(change);
+        Insert(operation);
         entry.Effects.HasBulkOperation = true;
-        return change;
+        return operation;
     }
 
     /// <summary>Records the progress of a running operation.</summary>
-    public void Set(BulkView change)
+    public void Set(BulkView operation)
     {
-        Invariant.Holds(_running.Contains(change.Number));
-        _changes[change.Number] = change;
+        Invariant.Holds(_running.Contains(operation.Number));
+        _operations[operation.Number] = operation;
     }
 
     /// <summary>Finishes a running operation.</summary>
-    public void End(BulkView change, BulkState state)
+    public void End(BulkView operation, BulkState state)
     {
-        Invariant.Holds(change.State == BulkState.Running);
-        Remove(change);
-        if (change.Command.Scope.Batch == 0 || state == BulkState.Stopped)
+        Invariant.Holds(operation.State == BulkState.Running);
+        Remove(operation);
+        if (operation.Command.Scope.Batch == 0 || state == BulkState.Stopped)
         {
-            Insert(change with { State = state, EndedMs = entry.ClockMs });
+            Insert(operation with { State = state, EndedMs = entry.ClockMs });
         }
     }
 
@@ -100,20 +101,20 @@ internal sealed partial class BulkTable(ApplyContext entry)
     /// Removes a namespace's old finished operations. Each is kept for at least an hour, so that a retried request
     /// still finds it.
     /// </summary>
-    public void Forget(string space)
+    public void RemoveOld(string space)
     {
-        var changes = Of(space);
-        var left = changes.Length - changes.Count(IsRunningCancellation);
-        foreach (var change in changes.Where(static change => !IsRunning(change))
-            .OrderBy(static change => change.EndedMs))
+        var operations = Of(space);
+        var left = operations.Length - operations.Count(IsRunningCancellation);
+        foreach (var operation in operations.Where(static operation => !IsRunning(operation))
+            .OrderBy(static operation => operation.EndedMs))
         {
             var keptMs = left < Limits.BulkOperationsKept ? Limits.BulkOperationsKeptMs : Limits.HistoryKeptMsMin;
-            if (entry.ClockMs - change.EndedMs < keptMs)
+            if (entry.ClockMs - operation.EndedMs < keptMs)
             {
                 return;
             }
 
-            Remove(change);
+            Remove(operation);
             left--;
         }
     }
@@ -124,42 +125,46 @@ internal sealed partial class BulkTable(ApplyContext entry)
         var cutoffMs = entry.ClockMs - Limits.BulkOperationsKeptMs;
         for (var i = 0; i < ExpiredPerAdvance && _finished.Count > 0 && _finished.Min.EndedMs <= cutoffMs; i++)
         {
-            Remove(_changes[_finished.Min.Number]);
+            Remove(_operations[_finished.Min.Number]);
         }
     }
 
     /// <summary>Removes all operations of a deleted namespace, because its name may be reused.</summary>
-    public void ForgetAll(string space) => Array.ForEach(Of(space), Remove);
+    public void RemoveAll(string space) => Array.ForEach(Of(space), Remove);
 
-    private void Insert(BulkView change)
+    private void Insert(BulkView operation)
     {
-        _changes.Add(change.Number, change);
-        _ = IsRunning(change) ? _running.Add(change.Number) : _finished.Add((change.EndedMs, change.Number));
-        if (!_byNamespace.TryGetValue(change.Command.Namespace, out var numbers))
+        _operations.Add(operation.Number, operation);
+        _ = IsRunning(operation)
+            ? _running.Add(operation.Number)
+            : _finished.Add((operation.EndedMs, operation.Number));
+        if (!_byNamespace.TryGetValue(operation.Command.Namespace, out var numbers))
         {
-            _byNamespace.Add(change.Command.Namespace, numbers = []);
+            _byNamespace.Add(operation.Command.Namespace, numbers = []);
         }
 
-        numbers.Add(change.Number);
+        numbers.Add(operation.Number);
     }
 
-    private void Remove(BulkView change)
+    private void Remove(BulkView operation)
     {
-        _changes.Remove(change.Number);
-        _running.Remove(change.Number);
-        _finished.Remove((change.EndedMs, change.Number));
-        var numbers = _byNamespace[change.Command.Namespace];
-        numbers.Remove(change.Number);
+        _operations.Remove(operation.Number);
+        _running.Remove(operation.Number);
+        _finished.Remove((operation.EndedMs, operation.Number));
+        var numbers = _byNamespace[operation.Command.Namespace];
+        numbers.Remove(operation.Number);
         if (numbers.Count == 0)
         {
-            _byNamespace.Remove(change.Command.Namespace);
+            _byNamespace.Remove(operation.Command.Namespace);
         }
     }
 
-    private static bool IsRunning(BulkView change) => change.State == BulkState.Running;
+    private static bool IsRunning(BulkView operation) => operation.State == BulkState.Running;
 
-    private static bool IsRunningCancellation(BulkView change) => IsRunning(change) && change.Command.Scope.Batch != 0;
+    private static bool IsRunningCancellation(BulkView operation) =>
+        IsRunning(operation) && operation.Command.Scope.Batch != 0;
 
     // Copies the filter, which is a slice of the log entry and would keep the whole entry alive.
-    private static StartBulkOperation Own(StartBulkOperation start) => start with { Filter = start.Filter.ToArray() };
+    private static StartBulkOperation WithCopiedFilter(StartBulkOperation start) =>
+        start with { Filter = start.Filter.ToArray() };
 }

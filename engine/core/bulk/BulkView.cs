@@ -11,7 +11,7 @@ public sealed record BulkView(long Number, StartBulkOperation Command)
     public long Steps { get; init; }
 
     /// <summary>The search cursor; empty at the start.</summary>
-    public ReadOnlyMemory<byte> Place { get; init; }
+    public ReadOnlyMemory<byte> Cursor { get; init; }
 
     /// <summary>The number of jobs changed so far.</summary>
     public long Changed { get; init; }

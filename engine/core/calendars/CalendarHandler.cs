@@ -33,10 +33,10 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
     /// <summary>Checks whether a put would be accepted now. Has no side effects, so dry runs can use it.</summary>
     public ResultCode Admit(PutCalendar put) =>
         !queues.TryFindNamespace(put.Namespace, out _) ? ResultCode.NamespaceNotFound
-        : !CommandBounds.Hold(put) ? ResultCode.OutOfBounds
-        : Calendars.Find(put.Namespace, put.Name) is { } known ? AdmitChange(put, known)
+        : !CommandBounds.IsValid(put) ? ResultCode.OutOfBounds
+        : Calendars.Find(put.Namespace, put.Name) is { } existing ? AdmitChange(put, existing)
         : put.Revision > 0 ? ResultCode.RevisionConflict
-        : Calendars.Count < Limits.CalendarsMax && OfNamespace(put.Namespace).Length < Limits.CalendarsPerNamespace
+        : Calendars.Count < Limits.CalendarsMax && ListInNamespace(put.Namespace).Length < Limits.CalendarsPerNamespace
             ? ResultCode.Done
         : ResultCode.TooManyCalendars;
 
@@ -56,7 +56,7 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
 
     /// <summary>Removes the calendars of a deleted namespace.</summary>
     public void RemoveAll(string space) =>
-        Array.ForEach(OfNamespace(space), calendar => Calendars.Remove(space, calendar.Name));
+        Array.ForEach(ListInNamespace(space), calendar => Calendars.Remove(space, calendar.Name));
 
     public bool DoDueWork()
     {
@@ -69,12 +69,12 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
     }
 
     // The content is compared first, so that a retry after a lost response succeeds.
-    private static ResultCode AdmitChange(PutCalendar put, CalendarView known) =>
-        known.Data.Span.SequenceEqual(put.Data.Span) ? ResultCode.Duplicate
-        : put.Revision == 0 || put.Revision == known.Revision ? ResultCode.Done
+    private static ResultCode AdmitChange(PutCalendar put, CalendarView existing) =>
+        existing.Data.Span.SequenceEqual(put.Data.Span) ? ResultCode.Duplicate
+        : put.Revision == 0 || put.Revision == existing.Revision ? ResultCode.Done
         : ResultCode.RevisionConflict;
 
-    private CalendarView[] OfNamespace(string space) => [.. Calendars.All.Where(each => each.Namespace == space)];
+    private CalendarView[] ListInNamespace(string space) => [.. Calendars.All.Where(each => each.Namespace == space)];
 
     private bool TryReplanNext()
     {
@@ -94,11 +94,11 @@ internal sealed class CalendarHandler(ApplyContext entry, QueueTable queues, Sch
         // The change may give a completed schedule new occurrences, but not in the past.
         if (row is { IsExhausted: true, Armed: 0, MovesOccurrences: false })
         {
-            row.KnownMs = Math.Max(row.KnownMs, entry.RequestMs);
+            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, entry.RequestMs);
         }
 
         schedules.Disarm(slot);
-        row.IsExhausted = row.HasStartedAll;
+        row.IsExhausted = row.HasReachedRunLimit;
         schedules.Unplanned.Update(ref row);
         return true;
     }

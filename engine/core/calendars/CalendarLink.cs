@@ -12,8 +12,8 @@ internal readonly record struct CalendarLink
     /// <inheritdoc cref="PlanningRequest.MovedAfterMs"/>
     public long? MovedAfterMs { get; init; }
 
-    /// <inheritdoc cref="PlanningRequest.HasFirstTimes"/>
-    public bool HasFirstTimes { get; init; }
+    /// <inheritdoc cref="PlanningRequest.IsFirstDefinition"/>
+    public bool IsFirstDefinition { get; init; }
 
     /// <inheritdoc cref="PlanningRequest.SplitMs"/>
     public long? SplitMs { get; init; }

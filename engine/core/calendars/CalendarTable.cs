@@ -89,9 +89,10 @@ internal sealed class CalendarTable : ISnapshotPart
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _lastRevision = fields.Pass(_lastRevision);
-        fields.PassAll(_calendars.Values, new(new CalendarView("", "", 0, default, 0, 0), []), Pass, Restore);
-        fields.PassMany(_links, new(0, new CalendarLink { Calendar = "" }), Pass, link =>
+        _lastRevision = fields.Serialize(_lastRevision);
+        fields.SerializeList(
+            _calendars.Values, new(new CalendarView("", "", 0, default, 0, 0), []), Serialize, Restore);
+        fields.SerializeLargeList(_links, new(0, new CalendarLink { Calendar = "" }), Serialize, link =>
         {
             _links.Add(link.Key, link.Value);
             _calendars[link.Value.Calendar].Users.Add(link.Key);
@@ -100,32 +101,35 @@ internal sealed class CalendarTable : ISnapshotPart
 
     private static string KeyOf(string space, string name) => $"{space}/{name}";
 
-    private static Calendar Pass(ref SnapshotFields fields, Calendar calendar)
+    private static Calendar Serialize(ref SnapshotFields fields, Calendar calendar)
     {
         var (space, name, revision, data, lastDay, changedMs) = calendar.View;
         var view = new CalendarView(
-            fields.Pass(space), fields.Pass(name), fields.Pass(revision), fields.Pass(data), fields.Pass(lastDay),
-            fields.Pass(changedMs));
-        return new Calendar(view, []) { ReplannedTo = fields.Pass(calendar.ReplannedTo) };
+            fields.Serialize(space), fields.Serialize(name), fields.Serialize(revision), fields.Serialize(data),
+            fields.Serialize(lastDay),
+            fields.Serialize(changedMs));
+        return new Calendar(view, []) { ReplannedTo = fields.Serialize(calendar.ReplannedTo) };
     }
 
-    private static KeyValuePair<long, CalendarLink> Pass(
+    private static KeyValuePair<long, CalendarLink> Serialize(
         ref SnapshotFields fields, KeyValuePair<long, CalendarLink> link)
     {
         var (firstMs, lastMs, count, isAtLeast) = link.Value.Merged;
-        return new(fields.Pass(link.Key), new CalendarLink
+        return new(fields.Serialize(link.Key), new CalendarLink
         {
-            Calendar = fields.Pass(link.Value.Calendar),
-            TimesHash = fields.Pass(link.Value.TimesHash),
-            MovedAfterMs = PassTime(ref fields, link.Value.MovedAfterMs),
-            HasFirstTimes = fields.Pass(link.Value.HasFirstTimes),
-            SplitMs = PassTime(ref fields, link.Value.SplitMs),
-            Merged = new(fields.Pass(firstMs), fields.Pass(lastMs), fields.Pass(count), fields.Pass(isAtLeast)),
+            Calendar = fields.Serialize(link.Value.Calendar),
+            TimesHash = fields.Serialize(link.Value.TimesHash),
+            MovedAfterMs = SerializeTime(ref fields, link.Value.MovedAfterMs),
+            IsFirstDefinition = fields.Serialize(link.Value.IsFirstDefinition),
+            SplitMs = SerializeTime(ref fields, link.Value.SplitMs),
+            Merged = new(
+                fields.Serialize(firstMs), fields.Serialize(lastMs), fields.Serialize(count),
+                fields.Serialize(isAtLeast)),
         });
     }
 
-    private static long? PassTime(ref SnapshotFields fields, long? ms) =>
-        fields.Pass(ms ?? long.MinValue) is > long.MinValue and var passedMs ? passedMs : null;
+    private static long? SerializeTime(ref SnapshotFields fields, long? ms) =>
+        fields.Serialize(ms ?? long.MinValue) is > long.MinValue and var valueMs ? valueMs : null;
 
     private void Restore(Calendar calendar)
     {

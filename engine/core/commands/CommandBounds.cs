@@ -15,7 +15,7 @@ internal static class CommandBounds
     // fit in one 4 MiB record.
     private const int BlobBytesMax = 1 << 20;
 
-    public static bool Hold(in NewJob job) =>
+    public static bool IsValid(in NewJob job) =>
         job.Id.Length <= NameBytesMax
         && job.Schedule.Length <= NameBytesMax
         && job.Batch.Length <= NameBytesMax
@@ -24,31 +24,31 @@ internal static class CommandBounds
         && (job.Spec.Unique is not { } unique || unique is { Key.Length: <= NameBytesMax, Version: >= 0 })
         && (long)job.Spec.OnSuccess.Length + job.Spec.OnDead.Length <= Limits.FollowUpBytesMax
         && job.Spec.Body.Length <= BlobBytesMax
-        && IsSpan(job.Spec.StartDeadlineMs)
-        && (job.Spec.Policy is not { } policy || Hold(policy));
+        && IsDuration(job.Spec.StartDeadlineMs)
+        && (job.Spec.Policy is not { } policy || IsValid(policy));
 
     /// <summary>
     /// Validates a job block. The spec is checked only once, because all jobs in the block share it and differ only in
     /// body size.
     /// </summary>
-    public static bool Hold(JobBlock jobs) =>
+    public static bool IsValid(JobBlock jobs) =>
         jobs.Holds()
         && jobs.Position % JobBlock.PartJobs == 0
         && jobs.Spec is { Unique: null, Body.Length: <= BlobBytesMax - ushort.MaxValue }
-        && Hold(new NewJob { Spec = jobs.Spec });
+        && IsValid(new NewJob { Spec = jobs.Spec });
 
-    public static bool Hold(CancelByKey cancel) => cancel is { Key.Length: <= NameBytesMax, Version: >= 0 };
+    public static bool IsValid(CancelByKey cancel) => cancel is { Key.Length: <= NameBytesMax, Version: >= 0 };
 
-    public static bool Hold(ChangeSchedules change) =>
-        IsNote(change.Note)
+    public static bool IsValid(ChangeSchedules change) =>
+        IsValidNote(change.Note)
         && (change.Versions.Length == 0
             || (change.IsDelete && change.Versions.Length == change.Names.Length && change.Versions.Min() >= 0));
 
-    public static bool Hold(RunPolicy policy)
+    public static bool IsValid(RunPolicy policy)
     {
         foreach (var ms in policy.Delays.Ms)
         {
-            if (!IsSpan(ms))
+            if (!IsDuration(ms))
             {
                 return false;
             }
@@ -56,15 +56,15 @@ internal static class CommandBounds
 
         return policy.MaxAttempts is >= 0 and <= Limits.MaxAttemptsMax
             && policy.Delays.Ms.Length <= Limits.DelaysMax
-            && IsSpan(policy.BackoffMs)
-            && IsSpan(policy.BackoffMaxMs)
-            && IsSpan(policy.MaxAgeMs)
-            && IsSpan(policy.RunTimeoutMs);
+            && IsDuration(policy.BackoffMs)
+            && IsDuration(policy.BackoffMaxMs)
+            && IsDuration(policy.MaxAgeMs)
+            && IsDuration(policy.RunTimeoutMs);
     }
 
-    public static bool Hold(in QueueLimits limits) => Hold(limits.All) && Hold(limits.PerKey);
+    public static bool IsValid(in QueueLimits limits) => IsValid(limits.All) && IsValid(limits.PerKey);
 
-    public static bool Hold(in NamespaceLimits limits) =>
+    public static bool IsValid(in NamespaceLimits limits) =>
         limits is
         {
             Queues: >= 0 and <= Limits.QueuesMax,
@@ -74,18 +74,18 @@ internal static class CommandBounds
             SubmitsPerSecond: >= 0 and <= Limits.RateMax,
         };
 
-    public static bool Hold(in RetentionPolicy history) =>
+    public static bool IsValid(in RetentionPolicy history) =>
         history is { SucceededHours: >= 0 and <= Limits.KeptHoursMax, FailedHours: >= 0 and <= Limits.KeptHoursMax };
 
-    public static bool Hold(in ScheduleSpec schedule) =>
+    public static bool IsValid(in ScheduleSpec schedule) =>
         schedule.Name.Length <= NameBytesMax
         && schedule.Version >= 0
         && schedule.Definition.Length <= BlobBytesMax
         && schedule.BackfillAfterMs is null or <= Limits.DueMsMax
-        && Hold(schedule.Job)
-        && Hold(schedule.Rules);
+        && IsValid(schedule.Job)
+        && IsValid(schedule.Rules);
 
-    public static bool Hold(in ScheduleStep step)
+    public static bool IsValid(in ScheduleStep step)
     {
         if ((step.Skipped is { } skipped && (skipped.Count < 1 || skipped.FirstMs < OccurrenceRow.FirstMsMin))
             || step.SkippedDays is { Length: > Limits.DaysPerSkip }
@@ -104,50 +104,51 @@ internal static class CommandBounds
             }
         }
 
-        return Hold(step.Job) && (step.Calendar is not { } calendar || Hold(calendar, step.Skipped));
+        return IsValid(step.Job) && (step.Calendar is not { } calendar || IsValid(calendar, step.Skipped));
     }
 
-    public static bool Hold(PutCalendar put) =>
+    public static bool IsValid(PutCalendar put) =>
         put.Name.Length is > 0 and <= NameBytesMax && put.Data.Length <= Limits.CalendarBytesMax && IsDay(put.LastDay);
 
-    public static bool Hold(StartBulkOperation start) =>
+    public static bool IsValid(StartBulkOperation start) =>
         start.Id.Length is > 0 and <= Limits.IdCharsMax
         && start.Filter.Length <= Limits.FilterBytesMax
         && start.Scope.Queue.Length <= Limits.NameCharsMax
         && start.Change.Queue.Length <= Limits.NameCharsMax
-        && IsSpan(start.Change.OverMs)
+        && IsDuration(start.Change.SpreadMs)
         && Enum.IsDefined(start.Change.Kind);
 
-    public static bool Hold(ClaimScheduleSet claim) =>
+    public static bool IsValid(ClaimScheduleSet claim) =>
         claim.Set.Length is > 0 and <= Limits.NameCharsMax
         && claim.Build.Length is > 0 and <= Limits.NameCharsMax
-        && claim.Remember.Length <= Limits.RememberedPerSet;
+        && claim.State.Length <= Limits.StateValuesPerSet;
 
-    public static bool Hold(CreateToken create) =>
+    public static bool IsValid(CreateToken create) =>
         create.Name.Length is > 0 and <= Limits.NameCharsMax
         && create.Hash.Length == Token.HashBytes
         && create.Grants.Length <= Limits.GrantBytesMax
         && create.OpenedBy is null or >= 0;
 
-    public static bool Hold(PutSetting put) =>
+    public static bool IsValid(PutSetting put) =>
         put.Name.Length is > 0 and <= Limits.NameCharsMax && put.Value.Length <= Limits.SettingBytesMax;
 
-    public static bool Hold(Alert alert) =>
+    public static bool IsValid(Alert alert) =>
         alert.Key.Namespace.Length <= Limits.NameCharsMax
         && alert.Key.Name.Length is > 0 and <= Limits.NameCharsMax
         && alert.Key.Object.Length <= Limits.IdCharsMax
         && alert.Cause.Length <= Limits.CauseCharsMax;
 
-    public static bool Hold(NewNotification notice) =>
-        notice.Target.Length is > 0 and <= Limits.NameCharsMax && notice.Body.Length <= Limits.NotificationBytesMax;
+    public static bool IsValid(NewNotification notification) =>
+        notification.Target.Length is > 0 and <= Limits.NameCharsMax
+        && notification.Body.Length <= Limits.NotificationBytesMax;
 
-    public static bool Hold(RecordAuditEvent note) =>
+    public static bool IsValid(RecordAuditEvent note) =>
         note.Name.Length <= Limits.NameCharsMax && Enum.IsDefined(note.Action);
 
-    public static bool Hold(in AckItem item) =>
-        IsSpan(item.DelayMs) && item.RunMs >= 0 && item.Detail.Length <= BlobBytesMax;
+    public static bool IsValid(in AckItem item) =>
+        IsDuration(item.DelayMs) && item.RunMs >= 0 && item.Detail.Length <= BlobBytesMax;
 
-    private static bool Hold(in SchedulePolicy rules) =>
+    private static bool IsValid(in SchedulePolicy rules) =>
         rules.ConcurrentMax is >= 0 and <= Limits.RunsPerSchedule
         && rules.PauseAfterFailures is >= 0 and <= Limits.RunsPerSchedule
         && rules.MissedMax is >= 0 and <= Limits.MissedMax
@@ -156,18 +157,18 @@ internal static class CommandBounds
         && (!rules.HasFixedDelay || rules is { Overlap: ScheduleOverlap.Skip, ConcurrentMax: <= 1, Calendar: null })
         && (!rules.MovesOccurrences || rules.Calendar is not null)
         && rules.MisfireThresholdMs is >= 0 and <= Limits.MisfireThresholdMsMax
-        && IsSpan(rules.WindowMs)
-        && IsSpan(rules.MissedIntervalMs)
-        && IsSpan(rules.LateAfterMs)
-        && IsSpan(rules.JitterMs);
+        && IsDuration(rules.WindowMs)
+        && IsDuration(rules.MissedIntervalMs)
+        && IsDuration(rules.LateAfterMs)
+        && IsDuration(rules.JitterMs);
 
-    private static bool Hold(CalendarPlan plan, SkippedOccurrences? skipped) =>
+    private static bool IsValid(CalendarPlan plan, SkippedOccurrences? skipped) =>
         plan.SkippedAs is ScheduleOutcome.None or ScheduleOutcome.SkippedMisfire or ScheduleOutcome.SkippedPaused
         && skipped is null or { LastMs: <= Limits.DueMsMax }
         && Array.TrueForAll(plan.Merged, static merged => merged.FirstMs <= merged.LastMs
             && merged is { Count: >= 0, FirstMs: >= OccurrenceRow.FirstMsMin, LastMs: <= Limits.DueMsMax });
 
-    private static bool Hold(in RunLimit limit)
+    private static bool IsValid(in RunLimit limit)
     {
         var rate = limit.Rate;
         return limit.MaxConcurrency >= 0
@@ -175,12 +176,12 @@ internal static class CommandBounds
                 || (rate.Count is > 0 and <= Limits.RateMax
                     && rate.Burst is > 0 and <= Limits.RateMax
                     && rate.PeriodMs is > 0 and <= Limits.RatePeriodMsMax
-                    && IsSpan(rate.Burst * rate.PeriodMs / rate.Count)));
+                    && IsDuration(rate.Burst * rate.PeriodMs / rate.Count)));
     }
 
-    public static bool IsNote(string note) => note.Length <= Limits.NoteCharsMax;
+    public static bool IsValidNote(string note) => note.Length <= Limits.NoteCharsMax;
 
     private static bool IsDay(int day) => day is >= 0 and < ScheduleDay.DayMax;
 
-    private static bool IsSpan(long ms) => ms is >= 0 and <= Ticket.DueMax;
+    private static bool IsDuration(long ms) => ms is >= 0 and <= Ticket.DueMax;
 }

@@ -298,7 +298,7 @@ public enum UniqueConflict : byte
 /// <param name="Kind">Which follow-up template to use.</param>
 public sealed record FollowUp(long Seq, long Number, FollowUpKind Kind)
 {
-    public bool IsOfBatch => Kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess;
+    public bool IsForBatch => Kind is FollowUpKind.OnBatchEnd or FollowUpKind.OnBatchSuccess;
 
     public bool IsOnSuccess => Kind is FollowUpKind.OnSuccess or FollowUpKind.OnBatchSuccess;
 }

@@ -39,13 +39,13 @@ public readonly record struct JobSpec
     /// <summary>
     /// For a job in a <see cref="JobBlock"/>, the number of body bytes stored outside <see cref="Body"/>.
     /// </summary>
-    internal int BodyBytesLeft { get; init; }
+    internal int ExternalBodyBytes { get; init; }
 
     /// <summary>
     /// The base-2 logarithm of the job's size in bytes, rounded up. The size includes the follow-up templates, because
     /// they are stored and read with the job.
     /// </summary>
-    internal int SizeClass => Ticket.SizeClassOf(Bytes + BodyBytesLeft);
+    internal int SizeClass => Ticket.SizeClassOf(Bytes + ExternalBodyBytes);
 
     /// <summary>A deep copy, so that a larger shared buffer is not kept alive.</summary>
     public JobSpec Copy() => this with

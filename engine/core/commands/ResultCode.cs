@@ -42,7 +42,7 @@ public enum ResultCode : byte
     DueOutOfRange = 14,
 
     /// <summary><see cref="Genesis"/> was applied twice, or another command preceded it.</summary>
-    WrongEra = 15,
+    BootstrapOutOfOrder = 15,
 
     /// <summary>
     /// The command needs more work than one log entry may do. Propose the same command again to continue.
@@ -167,7 +167,7 @@ public enum ResultCode : byte
     /// <summary>
     /// The schedule or setting has changed since the leader authorized the request. Authorize the request again.
     /// </summary>
-    Overtaken = 59,
+    ChangedConcurrently = 59,
 
     /// <summary>See <see cref="Restrictions.WithoutCommands"/>.</summary>
     CommandRoleRequired = 60,

@@ -3,8 +3,8 @@ namespace Sched.Engine;
 /// <summary>A history page: the outcomes of <see cref="Size"/> runs, in finish order.</summary>
 /// <param name="Number">The zero-based page number.</param>
 /// <param name="EndedMs">When the last of these runs finished.</param>
-/// <param name="Ends">The outcomes, oldest first. Null if there is no such page.</param>
-public readonly record struct OutcomePage(long Number, long EndedMs, OutcomeRef[]? Ends)
+/// <param name="Outcomes">The outcomes, oldest first. Null if there is no such page.</param>
+public readonly record struct OutcomePage(long Number, long EndedMs, OutcomeRef[]? Outcomes)
 {
     /// <summary>
     /// The number of outcomes per page. A page then takes 16 KB, about the size of a disk cache page.
@@ -20,26 +20,26 @@ public readonly record struct OutcomePage(long Number, long EndedMs, OutcomeRef[
 
 /// <summary>
 /// A run's outcome packed into two 64-bit words. Field widths in bits, most significant first: <c>IsKeptLonger 1 |
-/// State 15 | Seq 48</c> and <c>Back 40 | Queue 24</c>.
+/// State 15 | Seq 48</c> and <c>PreviousDistance 40 | Queue 24</c>.
 /// </summary>
 public readonly record struct OutcomeRef(ulong High, ulong Low)
 {
     private const int StateShift = 48;
-    private const int BackShift = 24;
+    private const int DistanceShift = 24;
     private const ulong LongerBit = 1UL << 63;
-    private const long BackMax = (1L << 40) - 1;
+    private const long DistanceMax = (1L << 40) - 1;
 
     /// <param name="seq">The run's sequence number.</param>
     /// <param name="state">The run's final state; None for a deleted run.</param>
     /// <param name="queue">The queue in which the run finished.</param>
-    /// <param name="back">
+    /// <param name="distance">
     /// The distance, in sequence numbers, back to the schedule's previous outcome; 0 if there is none.
     /// </param>
     /// <param name="isKeptLonger">Whether the outcome is retained longer than its queue's policy specifies.</param>
-    public OutcomeRef(long seq, RunState state, uint queue, long back, bool isKeptLonger = false)
+    public OutcomeRef(long seq, RunState state, uint queue, long distance, bool isKeptLonger = false)
         : this(
             (isKeptLonger ? LongerBit : 0) | ((ulong)state << StateShift) | (ulong)seq,
-            ((ulong)(back > BackMax ? 0 : back) << BackShift) | queue)
+            ((ulong)(distance > DistanceMax ? 0 : distance) << DistanceShift) | queue)
     {
     }
 
@@ -49,7 +49,7 @@ public readonly record struct OutcomeRef(ulong High, ulong Low)
 
     public RunState State => (RunState)((High & ~LongerBit) >> StateShift);
 
-    public uint Queue => (uint)(Low & ((1UL << BackShift) - 1));
+    public uint Queue => (uint)(Low & ((1UL << DistanceShift) - 1));
 
-    public long Back => (long)(Low >> BackShift);
+    public long PreviousDistance => (long)(Low >> DistanceShift);
 }

@@ -19,7 +19,7 @@ internal sealed partial class RunHistory
     public IReadOnlyList<RejectedFollowUp> RejectedFollowUps => _rejected;
 
     /// <summary>Records that a follow-up was rejected. It is not retried.</summary>
-    public void NoteRejected(in FollowUp followUp, ResultCode code)
+    public void RecordRejection(in FollowUp followUp, ResultCode code)
     {
         _rejected.RemoveRange(0, _rejected.Count < RejectedMax ? 0 : 1);
         _rejected.Add(new RejectedFollowUp(followUp, code, entry.SteadyMs));
@@ -31,29 +31,29 @@ internal sealed partial class RunHistory
     /// </summary>
     public IReadOnlyList<FollowUp> ListFollowUps(int countMax)
     {
-        FollowUp[] ofBatches = [.. batches.FollowUps.Take(countMax)];
-        var ofJobs = _followUps.Take(countMax - Math.Min(ofBatches.Length, countMax / 2))
-            .Select(static owed => new FollowUp(owed.Seq, owed.Number, owed.Kind));
-        return [.. ofJobs.Concat(ofBatches).Take(countMax)];
+        FollowUp[] batchFollowUps = [.. batches.FollowUps.Take(countMax)];
+        var jobFollowUps = _followUps.Take(countMax - Math.Min(batchFollowUps.Length, countMax / 2))
+            .Select(static pending => new FollowUp(pending.Seq, pending.Number, pending.Kind));
+        return [.. jobFollowUps.Concat(batchFollowUps).Take(countMax)];
     }
 
     /// <summary>Removes a follow-up from the pending list. Returns false if it was not pending.</summary>
     public bool TakeFollowUp(in FollowUp followUp)
     {
         var (seq, number, kind) = followUp;
-        if (followUp.IsOfBatch)
+        if (followUp.IsForBatch)
         {
             return batches.TakeFollowUp(seq, kind);
         }
 
-        var owed = _followUps.GetViewBetween((seq, number, kind, 0), (seq, number, kind, uint.MaxValue)).Min;
-        if (!_followUps.Remove(owed))
+        var pending = _followUps.GetViewBetween((seq, number, kind, 0), (seq, number, kind, uint.MaxValue)).Min;
+        if (!_followUps.Remove(pending))
         {
             return false;
         }
 
-        queues.CountFollowUp(owed.Queue, -1);
-        entry.ToggleFact(HashOf(in followUp));
+        queues.CountFollowUp(pending.Queue, -1);
+        entry.ToggleStateHash(HashOf(in followUp));
         var others = _followUps.GetViewBetween((seq, 0, 0, 0), (seq, long.MaxValue, 0, 0));
         if (others.Count == 0)
         {
@@ -63,21 +63,21 @@ internal sealed partial class RunHistory
         return true;
     }
 
-    private void AddFollowUp(in OutcomeRecord end)
+    private void AddFollowUp(in OutcomeRecord outcome)
     {
         // A late ack may arrive after the namespace was deleted. The follow-up is then dropped.
-        if (queues.SpaceOf(end.Queue).IsDeleted)
+        if (queues.SpaceOf(outcome.Queue).IsDeleted)
         {
             return;
         }
 
-        if (end.HasOnSuccess && end.State == RunState.Succeeded)
+        if (outcome.HasOnSuccess && outcome.State == RunState.Succeeded)
         {
-            AddFollowUp(end.Queue, new FollowUp(end.Seq, end.NumberInCluster, FollowUpKind.OnSuccess));
+            AddFollowUp(outcome.Queue, new FollowUp(outcome.Seq, outcome.NumberInCluster, FollowUpKind.OnSuccess));
         }
-        else if (end is { HasOnDead: true, OnDeadNumber: 0, State: RunState.Dead or RunState.Unknown })
+        else if (outcome is { HasOnDead: true, OnDeadNumber: 0, State: RunState.Dead or RunState.Unknown })
         {
-            AddFollowUp(end.Queue, new FollowUp(end.Seq, end.NumberInCluster, FollowUpKind.OnDead));
+            AddFollowUp(outcome.Queue, new FollowUp(outcome.Seq, outcome.NumberInCluster, FollowUpKind.OnDead));
         }
     }
 
@@ -86,7 +86,7 @@ internal sealed partial class RunHistory
         PinRecord(followUp.Seq);
         _followUps.Add((followUp.Seq, followUp.Number, followUp.Kind, queue));
         queues.CountFollowUp(queue, 1);
-        entry.ToggleFact(HashOf(in followUp));
+        entry.ToggleStateHash(HashOf(in followUp));
         entry.Effects.FollowUps.Add(followUp);
         if (batches.BatchOf(followUp.Seq) is { } batch)
         {

@@ -10,10 +10,10 @@ internal sealed partial class RunHistory
 {
     // The maximum number of expired payloads purged each time a run finishes. A finishing run adds at most one payload,
     // so purging two eventually clears any backlog.
-    private const int ForgottenPerEnd = 2;
+    private const int PurgedPerOutcome = 2;
     private const int QueuesPerAdvanceMin = 16;
     private const int QueuesPerAdvanceMax = 16_384;
-    private const int ForgottenPerAdvance = 1_000;
+    private const int PurgedPerAdvance = 1_000;
 
     private readonly SeqBits _deadPayloads = new();
 
@@ -22,7 +22,7 @@ internal sealed partial class RunHistory
 
     // The sequence numbers of superseded outcomes that are still in a dead-run list. Purging one must keep the run's
     // payload, because a newer outcome may need it.
-    private readonly SeqBits _replacedEnds = new();
+    private readonly SeqBits _replacedOutcomes = new();
 
     /// <summary>The next queue to purge expired payloads from.</summary>
     public int NextQueue { get; set; }
@@ -76,7 +76,7 @@ internal sealed partial class RunHistory
 
             var (run, others) = next.Dequeue();
             last = run.NumberInCluster;
-            if (_deadPayloads[run.Seq] && !_replacedEnds[last])
+            if (_deadPayloads[run.Seq] && !_replacedOutcomes[last])
             {
                 into.Add((run.Seq, last));
             }
@@ -118,31 +118,31 @@ internal sealed partial class RunHistory
     /// How far time advanced. About one queue is visited per millisecond, so that purging keeps up even in an idle
     /// cluster, where time advances only once a minute.
     /// </param>
-    public void ForgetPayloads(long advancedMs)
+    public void PurgePayloads(long advancedMs)
     {
-        var left = ForgottenPerAdvance;
+        var left = PurgedPerAdvance;
         var visits = Math.Min(Math.Clamp(advancedMs, QueuesPerAdvanceMin, QueuesPerAdvanceMax), queues.Count);
         for (var i = 0; i < visits && left > 0; i++)
         {
             NextQueue %= queues.Count;
-            left -= ForgetPayloads(queues[(uint)NextQueue + 1], left);
+            left -= PurgePayloads(queues[(uint)NextQueue + 1], left);
             NextQueue += left > 0 ? 1 : 0;
         }
     }
 
-    private int ForgetPayloads(QueueState queue, int runsMax)
+    private int PurgePayloads(QueueState queue, int runsMax)
     {
-        var forgotten = 0;
+        var purged = 0;
         for (var i = (queue.DeadRuns?.Count ?? 0) - 1; i >= 0; i--)
         {
             var dead = queue.DeadRuns![i];
-            while (forgotten < runsMax && dead.TryPeek(out var run) && IsExpired(queue, dead.Hours, in run))
+            while (purged < runsMax && dead.TryPeek(out var run) && IsExpired(queue, dead.Hours, in run))
             {
-                forgotten++;
+                purged++;
                 dead.RemoveFirst();
-                if (!_replacedEnds.Clear(run.NumberInCluster))
+                if (!_replacedOutcomes.Clear(run.NumberInCluster))
                 {
-                    ForgetPayload(run.Seq);
+                    ReleasePayload(run.Seq);
                     queue.Count(run.IsUnknown ? RunState.Unknown : RunState.Dead, -1);
                 }
             }
@@ -153,36 +153,37 @@ internal sealed partial class RunHistory
             }
         }
 
-        return forgotten;
+        return purged;
     }
 
-    private void KeepPayload(QueueState queue, in OutcomeRecord end)
+    private void RetainPayload(QueueState queue, in OutcomeRecord outcome)
     {
-        if (end.State is not (RunState.Dead or RunState.Unknown))
+        if (outcome.State is not (RunState.Dead or RunState.Unknown))
         {
-            ForgetPayload(end.Seq);
+            ReleasePayload(outcome.Seq);
             return;
         }
 
-        Invariant.Holds(!_deadPayloads[end.Seq]);
-        _deadPayloads.Set(end.Seq);
-        entry.ToggleFact(HashMixer.Mix(~(ulong)end.Seq));
-        queue.DeadRunsOf(end.KeptHours, pool).Add(
+        Invariant.Holds(!_deadPayloads[outcome.Seq]);
+        _deadPayloads.Set(outcome.Seq);
+        entry.ToggleStateHash(HashMixer.Mix(~(ulong)outcome.Seq));
+        queue.DeadRunsOf(outcome.KeptHours, pool).Add(
             new DeadRun(
-                end.Seq, end.ExpiresMs, end.NumberInQueue, end.NumberInCluster, end.State == RunState.Unknown));
+                outcome.Seq, outcome.ExpiresMs, outcome.NumberInQueue, outcome.NumberInCluster,
+                outcome.State == RunState.Unknown));
     }
 
-    private void ForgetPayload(long seq)
+    private void ReleasePayload(long seq)
     {
         if (_deadPayloads.Clear(seq))
         {
-            entry.ToggleFact(HashMixer.Mix(~(ulong)seq));
+            entry.ToggleStateHash(HashMixer.Mix(~(ulong)seq));
         }
     }
 
     private bool IsExpired(QueueState queue, int hours, in DeadRun run)
     {
-        var end = new OutcomeRecord
+        var outcome = new OutcomeRecord
         {
             Seq = run.Seq,
             State = RunState.Dead,
@@ -192,7 +193,7 @@ internal sealed partial class RunHistory
             NumberInCluster = run.NumberInCluster,
         };
         return hours == RetentionRules.ExemptHours
-            ? _replacedEnds[run.NumberInCluster]
-            : !RetentionRules.Holds(in end, entry.SteadyMs, queue.Look.OutcomeFloor, OutcomeFloor);
+            ? _replacedOutcomes[run.NumberInCluster]
+            : !RetentionRules.Holds(in outcome, entry.SteadyMs, queue.ReadOnlyRow.OutcomeFloor, OutcomeFloor);
     }
 }

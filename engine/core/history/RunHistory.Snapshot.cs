@@ -5,35 +5,36 @@ internal sealed partial class RunHistory : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
     {
-        LastOutcome = fields.Pass(LastOutcome);
-        OutcomeFloor = fields.Pass(OutcomeFloor);
-        NextQueue = fields.Pass(NextQueue);
-        fields.Pass(_deadPayloads);
-        fields.PassMany(
+        LastOutcome = fields.Serialize(LastOutcome);
+        OutcomeFloor = fields.Serialize(OutcomeFloor);
+        NextQueue = fields.Serialize(NextQueue);
+        fields.Serialize(_deadPayloads);
+        fields.SerializeLargeList(
             _followUps,
             default,
-            static (ref fields, owed) =>
-                (fields.Pass(owed.Seq), fields.Pass(owed.Number), fields.Pass(owed.Kind), fields.Pass(owed.Queue)),
+            static (ref fields, pending) =>
+                (fields.Serialize(pending.Seq), fields.Serialize(pending.Number), fields.Serialize(pending.Kind),
+                    fields.Serialize(pending.Queue)),
             Restore);
-        fields.Pass(_replacedEnds);
-        fields.Pass(_deletedEnds);
-        fields.Pass(_newestEnds);
-        fields.Pass(PartStarts);
-        fields.PassAll(
+        fields.Serialize(_replacedOutcomes);
+        fields.Serialize(_deletedOutcomes);
+        fields.Serialize(_newestOutcomes);
+        fields.Serialize(SegmentStarts);
+        fields.SerializeList(
             _rejected,
             new RejectedFollowUp(new FollowUp(0, 0, 0), default, 0),
             static (ref fields, rejected) => new RejectedFollowUp(
                 new FollowUp(
-                    fields.Pass(rejected.FollowUp.Seq), fields.Pass(rejected.FollowUp.Number),
-                    fields.Pass(rejected.FollowUp.Kind)),
-                fields.Pass(rejected.Code),
-                fields.Pass(rejected.AtMs)),
+                    fields.Serialize(rejected.FollowUp.Seq), fields.Serialize(rejected.FollowUp.Number),
+                    fields.Serialize(rejected.FollowUp.Kind)),
+                fields.Serialize(rejected.Code),
+                fields.Serialize(rejected.AtMs)),
             _rejected.Add);
     }
 
-    private void Restore((long Seq, long Number, FollowUpKind Kind, uint Queue) owed)
+    private void Restore((long Seq, long Number, FollowUpKind Kind, uint Queue) pending)
     {
-        _followUps.Add(owed);
-        PinRecord(owed.Seq);
+        _followUps.Add(pending);
+        PinRecord(pending.Seq);
     }
 }

@@ -24,46 +24,47 @@ internal sealed partial class RunHistory(
         && RetentionRules.Holds(in outcome, entry.SteadyMs, queues[outcome.Queue].OutcomeFloor, OutcomeFloor);
 
     /// <exception cref="CorruptRecordException">The store has lost an outcome that is still needed.</exception>
-    public bool TryFindEnd(long seq, out OutcomeRecord end) =>
-        reads.TryGetOutcome(seq, out end) ? Exists(in end)
-        : reads.LacksOutcome(seq) && NeedsOutcome(seq) ? throw CorruptRecordException.MissingOutcome(seq)
+    public bool TryFindOutcome(long seq, out OutcomeRecord outcome) =>
+        reads.TryGetOutcome(seq, out outcome) ? Exists(in outcome)
+        : reads.IsOutcomeMissing(seq) && NeedsOutcome(seq) ? throw CorruptRecordException.MissingOutcome(seq)
         : false;
 
     /// <summary>Writes the outcome of a finishing run and returns the outcome's sequence number.</summary>
-    /// <param name="end">The outcome. This method fills in its timestamps and sequence numbers.</param>
+    /// <param name="outcome">The outcome. This method fills in its timestamps and sequence numbers.</param>
     /// <param name="previous">Sequence number of the same schedule's previous outcome; 0 for none.</param>
     /// <param name="successHours">
     /// The minimum number of hours to retain the outcome if the run succeeded. It is capped at the queue's retention
     /// for failed runs.
     /// </param>
     /// <param name="isExempt">Whether to retain the outcome until another outcome replaces it.</param>
-    public long WriteEnd(OutcomeRecord end, long previous, int successHours, bool isExempt)
+    public long WriteOutcome(OutcomeRecord outcome, long previous, int successHours, bool isExempt)
     {
-        Invariant.Holds(end.Seq > 0);
-        Invariant.Holds(end.State > RunState.Leased);
-        var queue = queues[end.Queue];
-        CountEnd(queue, end.State);
-        if (runs.TryGetSide(end.Seq, out var side))
+        Invariant.Holds(outcome.Seq > 0);
+        Invariant.Holds(outcome.State > RunState.Leased);
+        var queue = queues[outcome.Queue];
+        CountOutcome(queue, outcome.State);
+        if (runs.TryGetOptionSlot(outcome.Seq, out var optionSlot))
         {
-            ref readonly var row = ref runs.Sides.Peek(side);
-            end = end with { HasOnSuccess = row.Terms.HasOnSuccess, HasOnDead = row.Terms.HasOnDead };
+            ref readonly var row = ref runs.OptionRows.Peek(optionSlot);
+            outcome = outcome with { HasOnSuccess = row.Options.HasOnSuccess, HasOnDead = row.Options.HasOnDead };
         }
 
-        var hours = queue.History.HoursOf(end.State);
-        end = end with
+        var hours = queue.History.HoursOf(outcome.State);
+        outcome = outcome with
         {
-            KeptHours = end.IsDeleted ? 1
-                : end.State != RunState.Succeeded ? hours
+            KeptHours = outcome.IsDeleted ? 1
+                : outcome.State != RunState.Succeeded ? hours
                 : Math.Max(hours, Math.Min(successHours, queue.History.HoursOf(RunState.Dead))),
         };
-        Write(queue, isExempt ? end with { KeptHours = RetentionRules.ExemptHours } : end);
-        batches.NoteEnd(end.Seq, end.State, entry.SteadyMs + (end.KeptHours * RetentionPolicy.HourMs), isExempt);
-        ListEnd(in end, previous);
+        Write(queue, isExempt ? outcome with { KeptHours = RetentionRules.ExemptHours } : outcome);
+        batches.RecordOutcome(
+            outcome.Seq, outcome.State, entry.SteadyMs + (outcome.KeptHours * RetentionPolicy.HourMs), isExempt);
+        AppendToPage(in outcome, previous);
         return LastOutcome;
     }
 
     /// <summary>Writes the outcomes of a group of successful plain runs (runs with no options of their own).</summary>
-    public void WriteEnds(SuccessRecord successes)
+    public void WriteOutcomes(SuccessRecord successes)
     {
         var queue = queues[successes.Queue];
         var hours = queue.History.HoursOf(RunState.Succeeded);
@@ -79,35 +80,37 @@ internal sealed partial class RunHistory(
         reads.Put(in successes);
         foreach (var run in successes.Runs.Span)
         {
-            CountEnd(queue, RunState.Succeeded);
-            ForgetPayload(run);
-            batches.NoteEnd(run, RunState.Succeeded, successes.ExpiresMs);
-            ListEnd(new OutcomeRecord { Seq = run, State = RunState.Succeeded, Queue = queue.Number }, previous: 0);
+            CountOutcome(queue, RunState.Succeeded);
+            ReleasePayload(run);
+            batches.RecordOutcome(run, RunState.Succeeded, successes.ExpiresMs);
+            AppendToPage(
+                new OutcomeRecord { Seq = run, State = RunState.Succeeded, Queue = queue.Number }, previous: 0);
         }
 
-        ForgetPayloads(queue, successes.Runs.Length * ForgottenPerEnd);
+        PurgePayloads(queue, successes.Runs.Length * PurgedPerOutcome);
     }
 
     /// <summary>
     /// Invalidates a dead run's outcome when the outcome is replaced or the run is requeued. Cancels the pending
     /// on-dead follow-up.
     /// </summary>
-    /// <param name="end">The outcome.</param>
+    /// <param name="outcome">The outcome.</param>
     /// <param name="isDismissed">Whether the new outcome is <see cref="RunState.Cancelled"/>.</param>
     /// <returns>Whether the follow-up was still pending.</returns>
-    public bool ForgetEnd(in OutcomeRecord end, bool isDismissed = false)
+    public bool InvalidateOutcome(in OutcomeRecord outcome, bool isDismissed = false)
     {
-        Invariant.Holds(end.State is RunState.Dead or RunState.Unknown);
-        queues[end.Queue].Count(end.State, -1);
-        batches.ForgetEnd(end.Seq, end.State, isDismissed, wasBlocking: end.KeptHours == RetentionRules.ExemptHours);
-        var wasPending = TakeFollowUp(new FollowUp(end.Seq, end.NumberInCluster, FollowUpKind.OnDead));
-        if (wasPending && batches.BatchOf(end.Seq) is { } batch)
+        Invariant.Holds(outcome.State is RunState.Dead or RunState.Unknown);
+        queues[outcome.Queue].Count(outcome.State, -1);
+        batches.RemoveOutcome(
+            outcome.Seq, outcome.State, isDismissed, wasBlocking: outcome.KeptHours == RetentionRules.ExemptHours);
+        var wasPending = TakeFollowUp(new FollowUp(outcome.Seq, outcome.NumberInCluster, FollowUpKind.OnDead));
+        if (wasPending && batches.BatchOf(outcome.Seq) is { } batch)
         {
             batches.Withdraw(batch, isRejected: false);
         }
 
-        ForgetPayload(end.Seq);
-        _replacedEnds.Set(end.NumberInCluster);
+        ReleasePayload(outcome.Seq);
+        _replacedOutcomes.Set(outcome.NumberInCluster);
         return wasPending;
     }
 
@@ -123,7 +126,8 @@ internal sealed partial class RunHistory(
         }
 
         batches.Cancel(batch);
-        var cancel = StartBulkOperation.CancelOf(queues.Namespace(batch.Namespace).Name, batch.View(), isForced);
+        var cancel = StartBulkOperation.ForBatchCancellation(
+            queues.Namespace(batch.Namespace).Name, batch.View(), isForced);
         if (bulk.FindOrReplace(cancel) is null)
         {
             bulk.Add(cancel, runs.LastSeq, LastOutcome, FencingToken.None);
@@ -134,65 +138,65 @@ internal sealed partial class RunHistory(
     /// Saves a finished run's last lease as an attempt record before its outcome is replaced. Returns the fencing token
     /// of the newest attempt record.
     /// </summary>
-    public FencingToken KeepLastLease(in OutcomeRecord end)
+    public FencingToken SaveLastAttempt(in OutcomeRecord outcome)
     {
-        if (end.Token.IsNone || end.Token == end.LastAttempt)
+        if (outcome.Token.IsNone || outcome.Token == outcome.LastAttempt)
         {
-            return end.LastAttempt;
+            return outcome.LastAttempt;
         }
 
         reads.Put(new AttemptRecord
         {
-            Token = end.Token,
-            Seq = end.Seq,
-            LeasedMs = end.LeasedMs,
-            EndedMs = end.FinishedMs,
-            End = end.End == AttemptOutcome.None ? AttemptOutcome.Failed : end.End,
-            Session = end.Session,
-            Previous = end.LastAttempt,
-            Detail = end.Detail,
+            Token = outcome.Token,
+            Seq = outcome.Seq,
+            LeasedMs = outcome.LeasedMs,
+            EndedMs = outcome.FinishedMs,
+            End = outcome.End == AttemptOutcome.None ? AttemptOutcome.Failed : outcome.End,
+            Session = outcome.Session,
+            Previous = outcome.LastAttempt,
+            Detail = outcome.Detail,
         });
-        return end.Token;
+        return outcome.Token;
     }
 
     public void Dispose()
     {
         _deadPayloads.Dispose();
         _pinnedRecords.Dispose();
-        _replacedEnds.Dispose();
-        _deletedEnds.Dispose();
+        _replacedOutcomes.Dispose();
+        _deletedOutcomes.Dispose();
     }
 
-    private void CountEnd(QueueState queue, RunState state)
+    private void CountOutcome(QueueState queue, RunState state)
     {
         LastOutcome++;
         queue.LastOutcome++;
         OutcomeFloor = Math.Max(OutcomeFloor, LastOutcome - Limits.OutcomesKeptPerCluster);
-        _deletedEnds.Clear(OutcomeFloor);
+        _deletedOutcomes.Clear(OutcomeFloor);
         queue.OutcomeFloor = Math.Max(queue.OutcomeFloor, queue.LastOutcome - Limits.OutcomesKeptPerQueue);
         queue.Count(state, 1);
         entry.Spend(Limits.UnitsPerOutcome);
     }
 
-    private void Write(QueueState queue, OutcomeRecord end)
+    private void Write(QueueState queue, OutcomeRecord outcome)
     {
-        end = end with
+        outcome = outcome with
         {
             FinishedMs = entry.ClockMs,
-            ExpiresMs = end.KeptHours == RetentionRules.ExemptHours
+            ExpiresMs = outcome.KeptHours == RetentionRules.ExemptHours
                 ? long.MaxValue
-                : entry.SteadyMs + (end.KeptHours * RetentionPolicy.HourMs),
+                : entry.SteadyMs + (outcome.KeptHours * RetentionPolicy.HourMs),
             NumberInCluster = LastOutcome,
             NumberInQueue = queue.LastOutcome,
         };
         queue.KeepUntil(entry.SteadyMs + queues.LongestHistoryMs);
-        reads.Put(end);
-        if (batches.OfRun(end.Seq) is null)
+        reads.Put(outcome);
+        if (batches.FindByRun(outcome.Seq) is null)
         {
-            AddFollowUp(in end);
+            AddFollowUp(in outcome);
         }
 
-        KeepPayload(queue, in end);
-        ForgetPayloads(queue, ForgottenPerEnd);
+        RetainPayload(queue, in outcome);
+        PurgePayloads(queue, PurgedPerOutcome);
     }
 }

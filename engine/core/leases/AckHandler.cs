@@ -14,7 +14,7 @@ internal sealed class AckHandler(
     QueueTable queues,
     LeaseTable leases,
     RunHistory history,
-    RunTransitions moves,
+    RunTransitions transitions,
     RunLookup lookup)
 {
     private readonly List<ItemResult> _rejected = [];
@@ -27,13 +27,13 @@ internal sealed class AckHandler(
         _rejected.Clear();
         _runUs = Math.Clamp(ack.MeanRunUs, 0, Limits.RunTimeoutMsMax * 1_000);
         AckBitmap(ack);
-        var answers = new ItemResult[ack.Items.Length];
-        for (var i = 0; i < answers.Length; i++)
+        var results = new ItemResult[ack.Items.Length];
+        for (var i = 0; i < results.Length; i++)
         {
-            answers[i] = Ack(ack.Session, in ack.Items[i]);
+            results[i] = Ack(ack.Session, in ack.Items[i]);
         }
 
-        return new Result(ResultCode.Done, answers, [.. _rejected]);
+        return new Result(ResultCode.Done, results, [.. _rejected]);
     }
 
     /// <summary>Processes the success acks, which arrive as a bitmap with one bit per run in the block.</summary>
@@ -98,14 +98,14 @@ internal sealed class AckHandler(
         }
 
         leases.Remove(block, tickets, ended);
-        queues.NoteRunTime(queue, _runUs, ended.Length);
-        moves.Succeed(successes, tickets);
+        queues.RecordRunTime(queue, _runUs, ended.Length);
+        transitions.Succeed(successes, tickets);
         return ended;
     }
 
     private ItemResult Ack(uint ackingSession, in AckItem item)
     {
-        if (!CommandBounds.Hold(in item))
+        if (!CommandBounds.IsValid(in item))
         {
             return new ItemResult(ResultCode.OutOfBounds, item.Seq);
         }
@@ -113,7 +113,7 @@ internal sealed class AckHandler(
         var session = item.Session > 0 ? item.Session : ackingSession;
         if (lookup.FindLease(item.Seq, item.Token, ackingSession, session, out var slot) is { } rejection)
         {
-            return AckAgain(in item, ackingSession, session) ?? rejection;
+            return AckDuplicate(in item, ackingSession, session) ?? rejection;
         }
 
         if (slot >= 0)
@@ -121,21 +121,21 @@ internal sealed class AckHandler(
             return AckLive(slot, in item);
         }
 
-        var isEnded = history.TryFindEnd(item.Seq, out var end);
-        Invariant.Holds(isEnded);
-        return AckEnded(in end, in item);
+        var isFinished = history.TryFindOutcome(item.Seq, out var outcome);
+        Invariant.Holds(isFinished);
+        return AckFinished(in outcome, in item);
     }
 
     /// <summary>
     /// Handles a duplicate of an ack that already ended the lease and requeued the run. The duplicate is recognized
     /// from the attempt record. Returns null for any other ack.
     /// </summary>
-    private ItemResult? AckAgain(in AckItem item, uint ackingSession, uint session)
+    private ItemResult? AckDuplicate(in AckItem item, uint ackingSession, uint session)
     {
-        var isKnown = item.AckType.EndsLease(out var end)
-            && reads.TryGetAttempt(item.Token, out var attempt) && attempt.Seq == item.Seq && attempt.End == end
-            && lookup.MaySpeak(attempt.Session, ackingSession, session);
-        return isKnown && lookup.TryShow(item.Seq, out var result) ? result with { Token = item.Token } : null;
+        var isKnown = item.AckType.EndsLease(out var outcome)
+            && reads.TryGetAttempt(item.Token, out var attempt) && attempt.Seq == item.Seq && attempt.End == outcome
+            && lookup.MayActOnLease(attempt.Session, ackingSession, session);
+        return isKnown && lookup.TryGetResult(item.Seq, out var result) ? result with { Token = item.Token } : null;
     }
 
     private ItemResult AckLive(int slot, in AckItem item)
@@ -156,7 +156,7 @@ internal sealed class AckHandler(
             AckLate(slot, in item);
         }
 
-        return lookup.Show(item.Seq) with { Token = item.Token };
+        return lookup.ResultOf(item.Seq) with { Token = item.Token };
     }
 
     private void AckLeased(int slot, in AckItem item)
@@ -164,12 +164,12 @@ internal sealed class AckHandler(
         Record(slot, item.AckType);
         if (item.AckType == AckType.Success)
         {
-            queues.NoteRunTime(queues[runs[slot].Queue], _runUs);
-            moves.Finish(slot, RunState.Succeeded, item.Detail, runMs: item.RunMs);
+            queues.RecordRunTime(queues[runs[slot].Queue], _runUs);
+            transitions.Finish(slot, RunState.Succeeded, item.Detail, runMs: item.RunMs);
         }
         else if (runs[slot].IsCancelling || item.AckType == AckType.Cancel)
         {
-            moves.Finish(slot, RunState.Cancelled, item.Detail, runMs: item.RunMs);
+            transitions.Finish(slot, RunState.Cancelled, item.Detail, runMs: item.RunMs);
         }
         else if (item.AckType == AckType.UnsupportedType)
         {
@@ -177,7 +177,7 @@ internal sealed class AckHandler(
         }
         else if (item.AckType == AckType.Snooze && !queues.PolicyOf(in runs[slot]).IsAtMostOnce)
         {
-            moves.Snooze(slot, AttemptOutcome.Snoozed, Math.Max(item.DelayMs, Limits.SnoozeMsMin), item.Detail);
+            transitions.Snooze(slot, AttemptOutcome.Snoozed, Math.Max(item.DelayMs, Limits.SnoozeMsMin), item.Detail);
         }
         else
         {
@@ -191,19 +191,19 @@ internal sealed class AckHandler(
     {
         ref readonly var row = ref runs[slot];
         var policy = queues.PolicyOf(in row);
-        var isQuarantined = leases.NoteFailure(in row);
+        var isQuarantined = leases.RecordFailure(in row);
         if (item.AckType == AckType.Fail || policy.IsAtMostOnce)
         {
-            moves.Finish(slot, RunState.Dead, item.Detail, runMs: item.RunMs);
+            transitions.Finish(slot, RunState.Dead, item.Detail, runMs: item.RunMs);
         }
         else if (isQuarantined && item.DelayMs == 0 && policy.AttemptsMax > 1
             && row.FreeReturns < Limits.FreeReturnsMax)
         {
-            moves.ReturnFree(slot, AttemptOutcome.Failed, detail: item.Detail);
+            transitions.ReturnFree(slot, AttemptOutcome.Failed, detail: item.Detail);
         }
         else
         {
-            moves.FailAttempt(slot, AttemptOutcome.Failed, item.DelayMs, item.Detail, item.RunMs);
+            transitions.FailAttempt(slot, AttemptOutcome.Failed, item.DelayMs, item.Detail, item.RunMs);
         }
     }
 
@@ -214,7 +214,7 @@ internal sealed class AckHandler(
         waitMs = RunBackoff.UnsupportedMs(entry.HashKey, changed.Seq, changed.UnsupportedReturns);
         changed.UnsupportedReturns = (byte)Math.Min(changed.UnsupportedReturns + 1, byte.MaxValue);
 
-        moves.Snooze(slot, AttemptOutcome.Unsupported, waitMs, detail);
+        transitions.Snooze(slot, AttemptOutcome.Unsupported, waitMs, detail);
     }
 
     /// <summary>
@@ -227,7 +227,7 @@ internal sealed class AckHandler(
         if (item.AckType.FinalState() is { } state)
         {
             Record(slot, item.AckType);
-            moves.Finish(slot, state, item.Detail, runMs: item.RunMs);
+            transitions.Finish(slot, state, item.Detail, runMs: item.RunMs);
         }
         else if (reads.TryGetAttempt(item.Token, out var attempt))
         {
@@ -241,26 +241,27 @@ internal sealed class AckHandler(
         changed.AckType = ackType;
     }
 
-    private ItemResult AckEnded(in OutcomeRecord end, in AckItem item)
+    private ItemResult AckFinished(in OutcomeRecord outcome, in AckItem item)
     {
-        if (end.AckType != AckType.None)
+        if (outcome.AckType != AckType.None)
         {
-            var code = end.AckType == item.AckType ? ResultCode.Done : ResultCode.AlreadyAcked;
-            return new ItemResult(code, item.Seq, end.State, item.Token);
+            var code = outcome.AckType == item.AckType ? ResultCode.Done : ResultCode.AlreadyAcked;
+            return new ItemResult(code, item.Seq, outcome.State, item.Token);
         }
 
-        if (end.State is not (RunState.Dead or RunState.Unknown))
+        if (outcome.State is not (RunState.Dead or RunState.Unknown))
         {
-            return new ItemResult(ResultCode.LeaseLost, item.Seq, end.State);
+            return new ItemResult(ResultCode.LeaseLost, item.Seq, outcome.State);
         }
 
         // The run's last lease expired without an ack, so the run was marked Dead (or Unknown, if it is at-most-once).
         // This late ack reports what really happened, so it decides the run's state.
         var state = item.AckType.FinalState() ?? RunState.Dead;
-        if (state != end.State)
+        if (state != outcome.State)
         {
-            var runMs = item.RunMs > 0 ? item.RunMs : end.RunMs;
-            moves.ReplaceEnd(end with { AckType = item.AckType, Detail = item.Detail, RunMs = runMs }, state);
+            var runMs = item.RunMs > 0 ? item.RunMs : outcome.RunMs;
+            transitions.ReplaceOutcome(
+                outcome with { AckType = item.AckType, Detail = item.Detail, RunMs = runMs }, state);
         }
 
         return new ItemResult(ResultCode.Done, item.Seq, state, item.Token);

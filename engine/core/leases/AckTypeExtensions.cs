@@ -3,10 +3,10 @@ namespace Sched.Engine;
 /// <summary>How an ack or other attempt outcome affects the run.</summary>
 internal static class AckTypeExtensions
 {
-    extension(AttemptOutcome end)
+    extension(AttemptOutcome outcome)
     {
         /// <summary>Whether the handler may have started and its result is unknown.</summary>
-        public bool IsInDoubt => end is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
+        public bool IsInDoubt => outcome is AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut;
     }
 
     /// <summary>The state in which the ack finishes a run; null if the ack asks for another lease.</summary>
@@ -22,15 +22,15 @@ internal static class AckTypeExtensions
     /// Returns true, and the attempt outcome to record, if the ack ends the lease and the run is retried. Returns false
     /// for acks that finish the run.
     /// </summary>
-    public static bool EndsLease(this AckType ackType, out AttemptOutcome end)
+    public static bool EndsLease(this AckType ackType, out AttemptOutcome outcome)
     {
-        end = ackType switch
+        outcome = ackType switch
         {
             AckType.Retry => AttemptOutcome.Failed,
             AckType.Snooze => AttemptOutcome.Snoozed,
             AckType.UnsupportedType => AttemptOutcome.Unsupported,
             _ => AttemptOutcome.None,
         };
-        return end != AttemptOutcome.None;
+        return outcome != AttemptOutcome.None;
     }
 }

@@ -150,20 +150,20 @@ internal struct BlockRow : IListRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref FirstToken);
-        fields.Pass(ref DeadlineMs);
-        fields.Pass(ref FirstDeadlineMs);
-        fields.Pass(ref Session);
-        fields.Pass(ref Runs);
-        fields.Pass(ref Remaining);
-        fields.Pass(ref IsPlain);
-        fields.Pass(ref HasTickets);
-        fields.Pass(ref LeasedMs);
-        fields.Pass(ref _lowest);
-        fields.Pass(ref _highest);
+        fields.Serialize(ref FirstToken);
+        fields.Serialize(ref DeadlineMs);
+        fields.Serialize(ref FirstDeadlineMs);
+        fields.Serialize(ref Session);
+        fields.Serialize(ref Runs);
+        fields.Serialize(ref Remaining);
+        fields.Serialize(ref IsPlain);
+        fields.Serialize(ref HasTickets);
+        fields.Serialize(ref LeasedMs);
+        fields.Serialize(ref _lowest);
+        fields.Serialize(ref _highest);
         foreach (ref var bits in _ended[..])
         {
-            fields.Pass(ref bits);
+            fields.Serialize(ref bits);
         }
     }
 }

@@ -19,7 +19,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
         do
         {
             before = granted;
-            granted += GrantInTurn(session, ref credit);
+            granted += GrantRound(session, ref credit);
         }
         while (granted > before);
 
@@ -31,7 +31,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
     /// capacity evenly among these queues. If the session uses strict queue order, only the first such queue is served.
     /// Returns the number of runs leased.
     /// </summary>
-    private int GrantInTurn(SessionState session, ref RemainingCredit credit)
+    private int GrantRound(SessionState session, ref RemainingCredit credit)
     {
         var waiting = 0;
         foreach (var number in session.Queues)
@@ -101,7 +101,7 @@ internal sealed class GrantHandler(ApplyContext entry, QueueTable queues, ReadyR
         if (block >= 0)
         {
             leases.CloseBlock(block, session, queue, firstToken, _granted, runTimeoutMs);
-            queues.NoteStarts(queue, _granted);
+            queues.RecordStarts(queue, _granted);
         }
 
         return _granted.Count;

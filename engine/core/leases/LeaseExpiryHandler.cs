@@ -8,7 +8,7 @@ internal sealed class LeaseExpiryHandler(
     RunTable runs,
     QueueTable queues,
     LeaseTable leases,
-    RunTransitions moves,
+    RunTransitions transitions,
     RunLookup lookup) : ITimedPart
 {
     // Releasing an unstarted run after at least this long does not count toward the run's release limit. The job is not
@@ -21,13 +21,13 @@ internal sealed class LeaseExpiryHandler(
 
     public Result Release(ReleaseRuns release)
     {
-        var answers = new ItemResult[release.Runs.Length];
-        for (var i = 0; i < answers.Length; i++)
+        var results = new ItemResult[release.Runs.Length];
+        for (var i = 0; i < results.Length; i++)
         {
-            answers[i] = Release(release, release.Runs[i]);
+            results[i] = Release(release, release.Runs[i]);
         }
 
-        return new Result(ResultCode.Done, answers, []);
+        return new Result(ResultCode.Done, results, []);
     }
 
     /// <summary>
@@ -91,13 +91,13 @@ internal sealed class LeaseExpiryHandler(
 
         if (slot >= 0 && runs[slot].State == RunState.Leased)
         {
-            GiveBack(slot, hasStarted: Array.BinarySearch(release.Started, run.Token) >= 0, release.IsPrefetched);
+            ReleaseLease(slot, hasStarted: Array.BinarySearch(release.Started, run.Token) >= 0, release.IsPrefetched);
         }
 
-        return lookup.Show(run.Seq);
+        return lookup.ResultOf(run.Seq);
     }
 
-    private void GiveBack(int slot, bool hasStarted, bool isPrefetched)
+    private void ReleaseLease(int slot, bool hasStarted, bool isPrefetched)
     {
         ref var changed = ref runs.Change(slot);
         changed.MayHaveStarted |= hasStarted;
@@ -108,42 +108,42 @@ internal sealed class LeaseExpiryHandler(
         var hasOnlyWaited = !hasStarted && (isPrefetched || entry.ClockMs - row.LeasedMs >= WaitedMsMin);
         if (row.IsCancelling)
         {
-            moves.Finish(slot, RunState.Cancelled, default, AttemptOutcome.Released);
+            transitions.Finish(slot, RunState.Cancelled, default, AttemptOutcome.Released);
         }
         else if (hasStarted && policy.AttemptsMax == 1)
         {
-            moves.Finish(slot, RunState.Unknown, default, AttemptOutcome.Released);
+            transitions.Finish(slot, RunState.Unknown, default, AttemptOutcome.Released);
         }
         else if (hasOnlyWaited || row.FreeReturns < Limits.FreeReturnsMax)
         {
-            moves.ReturnFree(slot, AttemptOutcome.Released, isCounted: !hasOnlyWaited);
+            transitions.ReturnFree(slot, AttemptOutcome.Released, isCounted: !hasOnlyWaited);
         }
         else
         {
-            moves.FailAttempt(slot, AttemptOutcome.Released, 0, default);
+            transitions.FailAttempt(slot, AttemptOutcome.Released, 0, default);
         }
     }
 
-    private void ExpireLease(int slot, AttemptOutcome end)
+    private void ExpireLease(int slot, AttemptOutcome outcome)
     {
         ref readonly var row = ref runs[slot];
         var policy = queues.PolicyOf(in row);
         if (row.IsCancelling)
         {
-            moves.Finish(slot, RunState.Cancelled, default, end);
+            transitions.Finish(slot, RunState.Cancelled, default, outcome);
         }
-        else if (policy.IsAtMostOnce || (policy.AttemptsMax == 1 && end == AttemptOutcome.WorkerLost))
+        else if (policy.IsAtMostOnce || (policy.AttemptsMax == 1 && outcome == AttemptOutcome.WorkerLost))
         {
-            moves.Finish(slot, RunState.Unknown, default, end);
+            transitions.Finish(slot, RunState.Unknown, default, outcome);
         }
-        else if (end == AttemptOutcome.WorkerLostBeforeStart && row.FreeReturns < Limits.FreeReturnsMax)
+        else if (outcome == AttemptOutcome.WorkerLostBeforeStart && row.FreeReturns < Limits.FreeReturnsMax)
         {
             // The run keeps its fencing token, so a late success ack is accepted if the handler did run.
-            moves.ReturnFree(slot, end);
+            transitions.ReturnFree(slot, outcome);
         }
         else
         {
-            moves.FailAttempt(slot, end, 0, default);
+            transitions.FailAttempt(slot, outcome, 0, default);
         }
     }
 

@@ -52,11 +52,11 @@ internal sealed partial class LeaseTable
 
         session.Leased -= positions.Length;
         Invariant.Holds(session.Leased >= 0);
-        session.WorkerQuarantine.End();
+        session.WorkerQuarantine.Reset();
         var queue = queues[tickets[0].Queue];
-        queue.Successes.Note(session.Number, entry.SteadyMs);
-        ready.Discharge(queue, ReadyRuns.NoKey, positions.Length);
-        LeaveBlock(slot, positions.Length);
+        queue.Successes.Record(session.Number, entry.SteadyMs);
+        ready.ReleaseConcurrency(queue, ReadyRuns.NoKey, positions.Length);
+        EndLeases(slot, positions.Length);
     }
 
     /// <summary>
@@ -114,7 +114,7 @@ internal sealed partial class LeaseTable
             return;
         }
 
-        Leave(slot);
+        UnregisterPlain(slot);
         _blocks[slot].IsPlain = false;
         var block = _blocks.Peek(slot);
         var tickets = block.CopyTickets(stackalloc Ticket[Limits.RunsPerGrant]);
@@ -227,17 +227,17 @@ internal sealed partial class LeaseTable
         runs.Link(session, slot);
     }
 
-    private void Enter(int slot)
+    private void RegisterPlain(int slot)
     {
         ref readonly var block = ref _blocks.Peek(slot);
         _plain.Add(block.FirstToken, slot);
-        entry.ToggleFact(HashMixer.Chain((ulong)block.FirstToken, block.Session));
+        entry.ToggleStateHash(HashMixer.Chain((ulong)block.FirstToken, block.Session));
     }
 
-    private void Leave(int slot)
+    private void UnregisterPlain(int slot)
     {
         ref readonly var block = ref _blocks.Peek(slot);
         _plain.Remove(block.FirstToken);
-        entry.ToggleFact(HashMixer.Chain((ulong)block.FirstToken, block.Session));
+        entry.ToggleStateHash(HashMixer.Chain((ulong)block.FirstToken, block.Session));
     }
 }

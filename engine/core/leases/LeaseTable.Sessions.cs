@@ -30,20 +30,20 @@ internal sealed partial class LeaseTable
     public IReadOnlyList<SessionView> List(uint after, int countMax)
     {
         var views = new List<SessionView>();
-        for (var i = FirstBehind(after); i < _sessions.Count && views.Count < countMax; i++)
+        for (var i = FirstIndexAfter(after); i < _sessions.Count && views.Count < countMax; i++)
         {
-            views.Add(Show(_sessions.GetValueAtIndex(i)));
+            views.Add(Describe(_sessions.GetValueAtIndex(i)));
         }
 
         return views;
     }
 
-    public SessionView Show(SessionState session) => IsQuarantined(session)
-        ? session.Show() with { QuarantinedUntilMs = session.WorkerQuarantine.NextMs + entry.SteppedMs }
-        : session.Show();
+    public SessionView Describe(SessionState session) => IsQuarantined(session)
+        ? session.ToView() with { QuarantinedUntilMs = session.WorkerQuarantine.NextMs + entry.SteppedMs }
+        : session.ToView();
 
     /// <summary>Open sessions that are quarantined in at least one of their queues.</summary>
-    public IReadOnlyList<SessionView> Quarantines => [.. _sessions.Values.Where(IsQuarantined).Select(Show)];
+    public IReadOnlyList<SessionView> Quarantines => [.. _sessions.Values.Where(IsQuarantined).Select(Describe)];
 
     public long Leased => _sessions.Values.Sum(static session => (long)session.Leased);
 
@@ -56,7 +56,7 @@ internal sealed partial class LeaseTable
     public bool TryFindSession(SessionId id, out uint number) => _sessionNumbers.TryGetValue(id, out number);
 
     /// <summary>Whether a session has reused the ID of a closed one, as a polling worker does after a pause.</summary>
-    public bool Continues(uint session, uint closed) =>
+    public bool IsSuccessorOf(uint session, uint closed) =>
         _endedIds.TryGetValue(closed, out var id) && TryFindSession(id, out var latest) && latest == session;
 
     public Result Open(OpenSession open)
@@ -71,7 +71,7 @@ internal sealed partial class LeaseTable
             return Result.Of(ResultCode.TooManyQueues);
         }
 
-        if (open.TtlMs is < 0 or > Limits.HoldMsMax
+        if (open.TtlMs is < 0 or > Limits.PollTtlMsMax
             || open.WorkerName.Length > Limits.NameCharsMax || open.WorkerVersion.Length > Limits.NameCharsMax)
         {
             return Result.Of(ResultCode.OutOfBounds);
@@ -85,10 +85,10 @@ internal sealed partial class LeaseTable
         var numbers = new uint[open.Queues.Length];
         for (var i = 0; i < numbers.Length; i++)
         {
-            var found = queues.FindOrCreate(space, open.Queues[i], out numbers[i]);
-            if (found != ResultCode.Done)
+            var code = queues.FindOrCreate(space, open.Queues[i], out numbers[i]);
+            if (code != ResultCode.Done)
             {
-                return Result.Of(found);
+                return Result.Of(code);
             }
         }
 
@@ -107,7 +107,7 @@ internal sealed partial class LeaseTable
         foreach (var queue in session.Queues.Distinct())
         {
             queues[queue].Sessions++;
-            queues[queue].Openings.Note(session.Number, entry.SteadyMs);
+            queues[queue].Openings.Record(session.Number, entry.SteadyMs);
         }
 
         _sessionNumbers[open.Id] = session.Number;
@@ -117,8 +117,8 @@ internal sealed partial class LeaseTable
     /// <summary>
     /// Counts a failure for the session that holds this run. Returns whether the session is quarantined.
     /// </summary>
-    public bool NoteFailure(in RunRow row) =>
-        _sessions[row.Session].WorkerQuarantine.NoteFailure(queues[row.Queue], row.Seq, entry.SteadyMs);
+    public bool RecordFailure(in RunRow row) =>
+        _sessions[row.Session].WorkerQuarantine.RecordFailure(queues[row.Queue], row.Seq, entry.SteadyMs);
 
     /// <summary>Closes a session that has no leases left.</summary>
     public void Close(SessionState session)
@@ -154,14 +154,14 @@ internal sealed partial class LeaseTable
     private void WriteRecord(SessionState session)
     {
         if (!session.HasHadLease
-            && Array.TrueForAll(session.Queues, queue => entry.SteadyMs < queues[queue].Look.NextIdleRecordMs))
+            && Array.TrueForAll(session.Queues, queue => entry.SteadyMs < queues[queue].ReadOnlyRow.NextIdleRecordMs))
         {
             return;
         }
 
         foreach (var queue in session.Queues)
         {
-            queues[queue].NoteSessionRecord(session.Number, entry.SteadyMs + IdleRecordIntervalMs);
+            queues[queue].SetLastRecordedSession(session.Number, entry.SteadyMs + IdleRecordIntervalMs);
         }
 
         reads.Put(new SessionRecord
@@ -190,7 +190,7 @@ internal sealed partial class LeaseTable
         }
     }
 
-    private int FirstBehind(uint number)
+    private int FirstIndexAfter(uint number)
     {
         var (first, end) = (0, _sessions.Count);
         while (first < end)

@@ -5,22 +5,22 @@ internal sealed partial class LeaseTable : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
     {
-        TokenCounter = fields.Pass(TokenCounter);
-        LastSession = fields.Pass(LastSession);
-        fields.Pass(_blocks, pool, RestoreBlock);
-        fields.PassAll(
+        TokenCounter = fields.Serialize(TokenCounter);
+        LastSession = fields.Serialize(LastSession);
+        fields.Serialize(_blocks, pool, RestoreBlock);
+        fields.SerializeList(
             _endedSessions,
             default,
             static (ref fields, ended) =>
-                (fields.Pass(ended.Id), fields.Pass(ended.Number), fields.Pass(ended.ClosedMs)),
+                (fields.Serialize(ended.Id), fields.Serialize(ended.Number), fields.Serialize(ended.ClosedMs)),
             RestoreEnded);
-        fields.PassAll([.. _sessions.Values], new SessionState(0, default, 0, []), PassSession, Restore);
+        fields.SerializeList([.. _sessions.Values], new SessionState(0, default, 0, []), SerializeSession, Restore);
     }
 
-    private static SessionState PassSession(ref SnapshotFields fields, SessionState session)
+    private static SessionState SerializeSession(ref SnapshotFields fields, SessionState session)
     {
-        var (number, id) = (fields.Pass(session.Number), fields.Pass(session.Id));
-        var (space, queues) = (fields.Pass(session.Namespace), fields.Pass(session.Queues));
+        var (number, id) = (fields.Serialize(session.Number), fields.Serialize(session.Id));
+        var (space, queues) = (fields.Serialize(session.Namespace), fields.Serialize(session.Queues));
         session = fields.IsReading ? new SessionState(number, id, space, queues) : session;
         session.SerializeFields(ref fields);
         return session;

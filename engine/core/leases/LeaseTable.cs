@@ -63,7 +63,7 @@ internal sealed partial class LeaseTable(
         session.Leased++;
         session.LeasedBytes += 1L << row.SizeClass;
         var key = ready.KeyOf(queue, in row);
-        ready.NoteStart(row.Seq);
+        ready.RecordStart(row.Seq);
         ready.Charge(queue, key);
         ready.Leave(queue, key);
         return new LeasedRun(row.Seq, row.Attempts, ticket.Due, entry.ClockMs, row.SizeClass, IsCancelling: false)
@@ -86,7 +86,7 @@ internal sealed partial class LeaseTable(
     {
         Invariant.Holds(granted.Count is > 0 and <= Limits.RunsPerGrant);
         Invariant.Holds(firstToken == NextToken);
-        var deadlineMs = Math.Min(entry.ClockMs + (Limits.DeadlineInMaxRuns * runTimeoutMs), Ticket.DueMax);
+        var deadlineMs = Math.Min(entry.ClockMs + (Limits.LeaseDeadlineFactor * runTimeoutMs), Ticket.DueMax);
         ref var block = ref _blocks[slot];
         block.FirstToken = firstToken.Value;
         block.Session = session.Number;
@@ -95,7 +95,7 @@ internal sealed partial class LeaseTable(
         if (_isPlain)
         {
             block.SetTickets(pool, _granting, entry.ClockMs);
-            Enter(slot);
+            RegisterPlain(slot);
         }
         else
         {
@@ -124,12 +124,12 @@ internal sealed partial class LeaseTable(
         var queue = queues[row.Queue];
         if (hasSucceeded)
         {
-            session.WorkerQuarantine.End();
-            queue.Successes.Note(session.Number, entry.SteadyMs);
+            session.WorkerQuarantine.Reset();
+            queue.Successes.Record(session.Number, entry.SteadyMs);
         }
 
-        ready.Discharge(queue, ready.KeyOf(queue, in row));
-        LeaveBlock(row.Block);
+        ready.ReleaseConcurrency(queue, ready.KeyOf(queue, in row));
+        EndLeases(row.Block);
         ref var changed = ref runs.Change(slot);
         changed.Block = -1;
         changed.IsCancelling = false;
@@ -138,12 +138,12 @@ internal sealed partial class LeaseTable(
     /// <summary>
     /// The sequence numbers of the runs that an ack's bitmap covers; empty if the block no longer exists.
     /// </summary>
-    public Span<long> SeqsOf(AckRuns ack, Span<long> capacity) =>
+    public Span<long> SeqsOf(AckRuns ack, Span<long> buffer) =>
         _blockSlots.TryGet(ack.FirstToken.Value, out var slot) && _blocks.Peek(slot).Runs == ack.Count
-            ? _blocks.Peek(slot).CopySeqs(capacity)
+            ? _blocks.Peek(slot).CopySeqs(buffer)
             : [];
 
-    public Span<long> SeqsOf(int block, Span<long> capacity) => _blocks.Peek(block).CopySeqs(capacity);
+    public Span<long> SeqsOf(int block, Span<long> buffer) => _blocks.Peek(block).CopySeqs(buffer);
 
     /// <summary>
     /// Extends a lease block's deadline if it passed while the cluster had no leader, so that the worker can reconnect
@@ -207,7 +207,7 @@ internal sealed partial class LeaseTable(
         _blockSlots.Dispose();
     }
 
-    private void LeaveBlock(int slot, int ended = 1)
+    private void EndLeases(int slot, int ended = 1)
     {
         ref var block = ref _blocks[slot];
         block.Remaining -= ended;
@@ -216,7 +216,7 @@ internal sealed partial class LeaseTable(
         {
             if (block.IsPlain)
             {
-                Leave(slot);
+                UnregisterPlain(slot);
             }
 
             _deadlines.Remove((block.DeadlineMs, slot));

@@ -49,24 +49,24 @@ internal sealed class SessionState(uint number, SessionId id, uint namespaceNumb
     /// <summary>Serializes all fields except the constructor arguments.</summary>
     public void SerializeFields(ref SnapshotFields fields)
     {
-        TtlMs = fields.Pass(TtlMs);
-        OpenedMs = fields.Pass(OpenedMs);
-        WorkerName = fields.Pass(WorkerName);
-        WorkerVersion = fields.Pass(WorkerVersion);
-        Client = fields.Pass(Client);
-        IsInOrder = fields.Pass(IsInOrder);
-        Leased = fields.Pass(Leased);
-        LeasedBytes = fields.Pass(LeasedBytes);
-        HasHadLease = fields.Pass(HasHadLease);
-        IsExpiring = fields.Pass(IsExpiring);
-        IsSlotsOnly = fields.Pass(IsSlotsOnly);
-        Turn = fields.Pass(Turn);
-        FirstLease = fields.Pass(FirstLease);
-        LastLease = fields.Pass(LastLease);
+        TtlMs = fields.Serialize(TtlMs);
+        OpenedMs = fields.Serialize(OpenedMs);
+        WorkerName = fields.Serialize(WorkerName);
+        WorkerVersion = fields.Serialize(WorkerVersion);
+        Client = fields.Serialize(Client);
+        IsInOrder = fields.Serialize(IsInOrder);
+        Leased = fields.Serialize(Leased);
+        LeasedBytes = fields.Serialize(LeasedBytes);
+        HasHadLease = fields.Serialize(HasHadLease);
+        IsExpiring = fields.Serialize(IsExpiring);
+        IsSlotsOnly = fields.Serialize(IsSlotsOnly);
+        Turn = fields.Serialize(Turn);
+        FirstLease = fields.Serialize(FirstLease);
+        LastLease = fields.Serialize(LastLease);
         WorkerQuarantine.SerializeFields(ref fields);
     }
 
-    public SessionView Show() => new(
+    public SessionView ToView() => new(
         Number, Id, Namespace, Queues, TtlMs, WorkerName, Leased, LeasedBytes)
     {
         IsExpiring = IsExpiring,

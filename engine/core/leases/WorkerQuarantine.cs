@@ -8,20 +8,20 @@ namespace Sched.Engine;
 internal sealed class WorkerQuarantine(uint session)
 {
     private const int FailuresMax = 5;
-    private const long ShortestPauseMs = 1_000;
-    private const long LongestPauseMs = 300_000;
+    private const long DelayMsMin = 1_000;
+    private const long DelayMsMax = 300_000;
 
     private readonly List<long> _failed = new(0);
     private long _failedMs;
-    private long _pauseMs;
+    private long _delayMs;
 
     public bool HasFailures => _failed.Count > 0;
 
     /// <summary>When the quarantined session may get its next run.</summary>
-    public long NextMs => _failedMs + _pauseMs;
+    public long NextMs => _failedMs + _delayMs;
 
     public bool IsQuarantined(QueueState queue, long nowMs) =>
-        _failed.Count == FailuresMax && queue.Successes.HasAnother(session, nowMs);
+        _failed.Count == FailuresMax && queue.Successes.HasOtherSession(session, nowMs);
 
     /// <summary>
     /// Whether a quarantined session must wait before it gets another run. It may hold only one run at a time, and each
@@ -35,16 +35,16 @@ internal sealed class WorkerQuarantine(uint session)
     /// is succeeding or has just opened, so a broken worker initially fails at most five such runs. After the maximum
     /// quarantine delay it gets one more, because the queue may have no other runs to test its recovery with.
     /// </summary>
-    public bool ForbidsOnce(QueueState queue, int leased, long nowMs) =>
+    public bool ForbidsAtMostOnce(QueueState queue, int leased, long nowMs) =>
         HasFailures
         && _failed.Count + leased >= FailuresMax
-        && (queue.Successes.HasAnother(session, nowMs) || queue.Openings.HasAnother(session, nowMs))
-        && (leased > 0 || nowMs < _failedMs + LongestPauseMs);
+        && (queue.Successes.HasOtherSession(session, nowMs) || queue.Openings.HasOtherSession(session, nowMs))
+        && (leased > 0 || nowMs < _failedMs + DelayMsMax);
 
     /// <summary>
     /// Counts a failure. Returns whether the session is quarantined, in which case the attempt does not count.
     /// </summary>
-    public bool NoteFailure(QueueState queue, long seq, long nowMs)
+    public bool RecordFailure(QueueState queue, long seq, long nowMs)
     {
         if (_failed.Count < FailuresMax && !_failed.Contains(seq))
         {
@@ -57,23 +57,23 @@ internal sealed class WorkerQuarantine(uint session)
         // began.
         if (isQuarantined && nowMs >= NextMs)
         {
-            _pauseMs = Math.Clamp(2 * _pauseMs, ShortestPauseMs, LongestPauseMs);
+            _delayMs = Math.Clamp(2 * _delayMs, DelayMsMin, DelayMsMax);
         }
 
         _failedMs = nowMs;
         return isQuarantined;
     }
 
-    public void End()
+    public void Reset()
     {
         _failed.Clear();
-        (_failedMs, _pauseMs) = (0, 0);
+        (_failedMs, _delayMs) = (0, 0);
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.Pass(_failed);
-        _failedMs = fields.Pass(_failedMs);
-        _pauseMs = fields.Pass(_pauseMs);
+        fields.Serialize(_failed);
+        _failedMs = fields.Serialize(_failedMs);
+        _delayMs = fields.Serialize(_delayMs);
     }
 }

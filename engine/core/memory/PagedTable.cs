@@ -44,7 +44,7 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
     {
         get
         {
-            var page = PageToChange(slot / RowPage<T>.Rows);
+            var page = WritablePage(slot / RowPage<T>.Rows);
             return ref page[slot % RowPage<T>.Rows];
         }
     }
@@ -93,9 +93,9 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
     /// <summary>Adds a zeroed row and returns its slot.</summary>
     public int Add()
     {
-        var page = FindCapacity();
-        var row = PageToFill(page).Take();
-        NoteAdded(page);
+        var page = FindPageWithFreeSlot();
+        var row = GetOrAddPage(page).Take();
+        RecordAdded(page);
         return (page * RowPage<T>.Rows) + row;
     }
 
@@ -103,23 +103,23 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
     public void Restore(int slot, in T row)
     {
         var page = slot / RowPage<T>.Rows;
-        PageToFill(page).Take(slot % RowPage<T>.Rows);
+        GetOrAddPage(page).Take(slot % RowPage<T>.Rows);
         _pages[page][slot % RowPage<T>.Rows] = row;
-        NoteAdded(page);
+        RecordAdded(page);
     }
 
     /// <summary>Removes a row.</summary>
     public void Remove(int slot)
     {
         var number = slot / RowPage<T>.Rows;
-        var page = PageToChange(number);
+        var page = WritablePage(number);
         page.Free(slot % RowPage<T>.Rows);
         Count--;
         _withCapacity[number / PagesInWord] |= 1UL << number;
         _firstWithCapacity = Math.Min(_firstWithCapacity, number / PagesInWord);
         if (page.Count == 0)
         {
-            GiveBack(page);
+            ReleasePage(page);
             _pages[number] = RowPage<T>.Empty;
             DropLastPages();
         }
@@ -146,7 +146,7 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
         return -1;
     }
 
-    private int FindCapacity()
+    private int FindPageWithFreeSlot()
     {
         while (_firstWithCapacity < _withCapacity.Count && _withCapacity[_firstWithCapacity] == 0)
         {
@@ -158,7 +158,7 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
             : 0);
     }
 
-    private RowPage<T> PageToFill(int page)
+    private RowPage<T> GetOrAddPage(int page)
     {
         while (page >= _pages.Count)
         {
@@ -172,13 +172,13 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
 
         if (_pages[page] == RowPage<T>.Empty)
         {
-            _pages[page] = TakeEmpty();
+            _pages[page] = RentEmptyPage();
         }
 
-        return PageToChange(page);
+        return WritablePage(page);
     }
 
-    private RowPage<T> PageToChange(int page)
+    private RowPage<T> WritablePage(int page)
     {
         if (page < _shared.Length && _shared[page])
         {
@@ -190,7 +190,7 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
         return _pages[page];
     }
 
-    private void NoteAdded(int page)
+    private void RecordAdded(int page)
     {
         Count++;
         if (_pages[page].Count == RowPage<T>.Rows)
@@ -199,14 +199,14 @@ internal sealed unsafe class PagedTable<T> : IPinned, IDisposable
         }
     }
 
-    private RowPage<T> TakeEmpty()
+    private RowPage<T> RentEmptyPage()
     {
         var page = _spare;
         _spare = default;
         return page == default ? CopyOf(RowPage<T>.Empty) : page;
     }
 
-    private void GiveBack(RowPage<T> page)
+    private void ReleasePage(RowPage<T> page)
     {
         if (_spare == default)
         {

@@ -10,7 +10,7 @@ internal sealed class SeqIndex : IDisposable
 
     // The table doubles when it is 3/4 full, and shrinks to a quarter of its size when it is 1/8 full. Migrating
     // sixteen buckets per operation empties the old table long before the next resize.
-    private const int PlacesMovedPerChange = 16;
+    private const int BucketsMigratedPerChange = 16;
 
     private SeqIndexTable _table = new(SizeMin);
 
@@ -23,7 +23,7 @@ internal sealed class SeqIndex : IDisposable
     public long Size => _table.Size;
 
     /// <summary>The total number of buckets migrated from old hash tables during resizes.</summary>
-    public long PlacesMoved { get; private set; }
+    public long BucketsMigrated { get; private set; }
 
     public bool TryGet(long key, out int slot)
     {
@@ -34,7 +34,7 @@ internal sealed class SeqIndex : IDisposable
     public void Add(long key, int slot)
     {
         Invariant.Holds(key > 0);
-        MoveSome();
+        MigrateBuckets();
         Resize();
         _table.Add(key, slot);
     }
@@ -42,12 +42,12 @@ internal sealed class SeqIndex : IDisposable
     /// <summary>Removes a key, which must exist.</summary>
     public void Remove(long key)
     {
-        MoveSome();
+        MigrateBuckets();
         Resize();
         if (!_table.TryRemove(key))
         {
-            var wasThere = _old is not null && _old.TryRemove(key);
-            Invariant.Holds(wasThere);
+            var existed = _old is not null && _old.TryRemove(key);
+            Invariant.Holds(existed);
         }
     }
 
@@ -79,23 +79,23 @@ internal sealed class SeqIndex : IDisposable
         return Count * 8L < size ? Math.Max(size / 4, SizeMin) : size;
     }
 
-    private void MoveSome()
+    private void MigrateBuckets()
     {
         if (_old is null)
         {
             return;
         }
 
-        for (var i = 0; i < PlacesMovedPerChange && !_old.IsEmptied; i++)
+        for (var i = 0; i < BucketsMigratedPerChange && !_old.IsDrained; i++)
         {
-            PlacesMoved++;
+            BucketsMigrated++;
             if (_old.TryTakeNext(out var key, out var slot))
             {
                 _table.Add(key, slot);
             }
         }
 
-        if (_old.IsEmptied)
+        if (_old.IsDrained)
         {
             Invariant.Holds(_old.Count == 0);
             _old.Dispose();

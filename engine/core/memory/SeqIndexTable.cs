@@ -9,18 +9,18 @@ namespace Sched.Engine;
 internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 {
     private const int PageBits = 12;
-    private const int PlacesInPage = 1 << PageBits;
+    private const int BucketsInPage = 1 << PageBits;
     private const long Free = 0;
 
     // Tombstone for a key removed while the table is being drained. Probing continues past it.
     private const long Removed = -1;
 
-    private static readonly PagePool Pool = new(PlacesInPage * sizeof(Ticket));
+    private static readonly PagePool Pool = new(BucketsInPage * sizeof(Entry));
 
     private readonly nint[] _pages = new nint[Math.Max(1, size >> PageBits)];
 
     // All buckets before this index are empty.
-    private long _emptiedTo;
+    private long _drainedTo;
 
     ~SeqIndexTable() => FreePages();
 
@@ -28,46 +28,46 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 
     public int Count { get; private set; }
 
-    public bool IsEmptied => _emptiedTo == Size;
+    public bool IsDrained => _drainedTo == Size;
 
     public bool TryGet(long key, out int slot)
     {
-        var place = Find(key);
-        slot = place < 0 ? -1 : At(place)->Slot;
-        return place >= 0;
+        var bucket = Find(key);
+        slot = bucket < 0 ? -1 : At(bucket)->Slot;
+        return bucket >= 0;
     }
 
     public void Add(long key, int slot)
     {
         Invariant.Holds(Count + 1 < Size);
-        Invariant.Holds(_emptiedTo == 0);
-        var place = Home(key);
-        while (KeyAt(place) != Free)
+        Invariant.Holds(_drainedTo == 0);
+        var bucket = HomeBucket(key);
+        while (KeyAt(bucket) != Free)
         {
-            Invariant.Holds(KeyAt(place) != key);
-            place = Next(place);
+            Invariant.Holds(KeyAt(bucket) != key);
+            bucket = Next(bucket);
         }
 
-        *AtOrNew(place) = new Ticket { Key = key, Slot = slot };
+        *AtOrNew(bucket) = new Entry { Key = key, Slot = slot };
         Count++;
     }
 
     public bool TryRemove(long key)
     {
-        var place = Find(key);
-        if (place < 0)
+        var bucket = Find(key);
+        if (bucket < 0)
         {
             return false;
         }
 
         Count--;
-        if (_emptiedTo > 0)
+        if (_drainedTo > 0)
         {
-            At(place)->Key = Removed;
+            At(bucket)->Key = Removed;
         }
         else
         {
-            CloseGap(place);
+            CloseGap(bucket);
         }
 
         return true;
@@ -76,18 +76,18 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     /// <summary>Drains the next bucket. Returns false if it had no key.</summary>
     public bool TryTakeNext(out long key, out int slot)
     {
-        Invariant.Holds(!IsEmptied);
-        var place = _emptiedTo++;
-        key = KeyAt(place);
-        var isThere = key is not (Free or Removed);
-        slot = isThere ? At(place)->Slot : -1;
-        Count -= isThere ? 1 : 0;
-        if (_emptiedTo % PlacesInPage == 0)
+        Invariant.Holds(!IsDrained);
+        var bucket = _drainedTo++;
+        key = KeyAt(bucket);
+        var exists = key is not (Free or Removed);
+        slot = exists ? At(bucket)->Slot : -1;
+        Count -= exists ? 1 : 0;
+        if (_drainedTo % BucketsInPage == 0)
         {
-            FreePage(place >> PageBits);
+            FreePage(bucket >> PageBits);
         }
 
-        return isThere;
+        return exists;
     }
 
     public void Dispose()
@@ -100,12 +100,12 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     // bucket, because of collisions.
     private long Find(long key)
     {
-        for (var place = Math.Max(Home(key), _emptiedTo); place < Size; place++)
+        for (var bucket = Math.Max(HomeBucket(key), _drainedTo); bucket < Size; bucket++)
         {
-            var found = KeyAt(place);
+            var found = KeyAt(bucket);
             if (found == key)
             {
-                return place;
+                return bucket;
             }
 
             if (found == Free)
@@ -121,11 +121,11 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     // drained.
     private long FindFromStart(long key)
     {
-        for (var place = _emptiedTo; place < Size && KeyAt(place) != Free; place++)
+        for (var bucket = _drainedTo; bucket < Size && KeyAt(bucket) != Free; bucket++)
         {
-            if (KeyAt(place) == key)
+            if (KeyAt(bucket) == key)
             {
-                return place;
+                return bucket;
             }
         }
 
@@ -135,14 +135,14 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     // Backward-shift deletion, which avoids tombstones that would slow later lookups.
     private void CloseGap(long gap)
     {
-        for (var place = Next(gap); KeyAt(place) != Free; place = Next(place))
+        for (var bucket = Next(gap); KeyAt(bucket) != Free; bucket = Next(bucket))
         {
-            var home = Home(KeyAt(place));
-            var staysPut = gap < place ? home > gap && home <= place : home > gap || home <= place;
-            if (!staysPut)
+            var home = HomeBucket(KeyAt(bucket));
+            var stays = gap < bucket ? home > gap && home <= bucket : home > gap || home <= bucket;
+            if (!stays)
             {
-                *At(gap) = *At(place);
-                gap = place;
+                *At(gap) = *At(bucket);
+                gap = bucket;
             }
         }
 
@@ -150,24 +150,24 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
     }
 
     // Hashes the key, because consecutive keys in adjacent buckets would cluster and lengthen probe sequences.
-    private long Home(long key) => (long)(HashMixer.Mix((ulong)key) & (ulong)(Size - 1));
+    private long HomeBucket(long key) => (long)(HashMixer.Mix((ulong)key) & (ulong)(Size - 1));
 
-    private long Next(long place) => (place + 1) & (Size - 1);
+    private long Next(long bucket) => (bucket + 1) & (Size - 1);
 
-    private long KeyAt(long place) => _pages[place >> PageBits] == 0 ? Free : At(place)->Key;
+    private long KeyAt(long bucket) => _pages[bucket >> PageBits] == 0 ? Free : At(bucket)->Key;
 
-    private Ticket* At(long place) => (Ticket*)_pages[place >> PageBits] + (place & (PlacesInPage - 1));
+    private Entry* At(long bucket) => (Entry*)_pages[bucket >> PageBits] + (bucket & (BucketsInPage - 1));
 
-    private Ticket* AtOrNew(long place)
+    private Entry* AtOrNew(long bucket)
     {
-        ref var page = ref _pages[place >> PageBits];
+        ref var page = ref _pages[bucket >> PageBits];
         if (page == 0)
         {
             page = (nint)Pool.Rent();
-            new Span<Ticket>((void*)page, (int)Math.Min(Size, PlacesInPage)).Clear();
+            new Span<Entry>((void*)page, (int)Math.Min(Size, BucketsInPage)).Clear();
         }
 
-        return At(place);
+        return At(bucket);
     }
 
     private void FreePage(long page)
@@ -189,7 +189,7 @@ internal sealed unsafe class SeqIndexTable(long size) : IDisposable
 
     // Packed to save four bytes of padding, because each job and schedule has at least two index entries.
     [StructLayout(LayoutKind.Sequential, Pack = sizeof(int))]
-    private struct Ticket
+    private struct Entry
     {
         public long Key;
         public int Slot;

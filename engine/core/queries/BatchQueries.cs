@@ -33,7 +33,7 @@ public sealed class BatchQueries
         [.. _batches.Index.Newest(space, before).Take(countMax).Select(static batch => batch.View())];
 
     /// <inheritdoc cref="BatchJobs.List"/>
-    public long ListMembers(long batch, long afterSeq, bool isDead, int countMax, List<long> into) =>
+    public long ListJobs(long batch, long afterSeq, bool isDead, int countMax, List<long> into) =>
         _batches.Index.Find(batch) is { } found ? _batches.Members.List(found, afterSeq, isDead, countMax, into) : 0;
 
     /// <summary>

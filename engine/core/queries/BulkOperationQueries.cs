@@ -8,7 +8,7 @@ public sealed class BulkOperationQueries
     internal BulkOperationQueries(BulkTable bulk) => _bulk = bulk;
 
     /// <summary>Running and recently finished bulk operations, oldest first.</summary>
-    public IReadOnlyList<BulkView> Retained => _bulk.Changes;
+    public IReadOnlyList<BulkView> Retained => _bulk.All;
 
     /// <summary>The running bulk operations of all namespaces, oldest first.</summary>
     public IReadOnlyList<BulkView> ListRunning() => _bulk.Running;

@@ -6,12 +6,13 @@ public sealed class ClusterQueries
     private readonly TokenTable _tokens;
     private readonly ClusterSettings _settings;
     private readonly AlertTable _alerts;
-    private readonly NotificationTable _notices;
+    private readonly NotificationTable _notifications;
     private readonly AuditLog _audit;
 
     internal ClusterQueries(
-        TokenTable tokens, ClusterSettings settings, AlertTable alerts, NotificationTable notices, AuditLog audit) =>
-        (_tokens, _settings, _alerts, _notices, _audit) = (tokens, settings, alerts, notices, audit);
+        TokenTable tokens, ClusterSettings settings, AlertTable alerts, NotificationTable notifications,
+        AuditLog audit) =>
+        (_tokens, _settings, _alerts, _notifications, _audit) = (tokens, settings, alerts, notifications, audit);
 
     public IReadOnlyList<Token> Tokens => _tokens.All;
 
@@ -19,14 +20,14 @@ public sealed class ClusterQueries
     public IReadOnlyList<Alert> Alerts => _alerts.All;
 
     /// <summary>Pending alert notifications, oldest first.</summary>
-    public IReadOnlyList<Notification> Notices => _notices.All;
+    public IReadOnlyList<Notification> Notifications => _notifications.All;
 
     /// <summary>A value stored by <see cref="PutSetting"/>; empty if absent.</summary>
     public ReadOnlyMemory<byte> FindSetting(string name) => _settings.Find(name);
 
     /// <summary>All settings with a given name prefix, sorted by name.</summary>
-    public IReadOnlyList<KeyValuePair<string, ReadOnlyMemory<byte>>> ListSettings(string start) =>
-        _settings.List(start);
+    public IReadOnlyList<KeyValuePair<string, ReadOnlyMemory<byte>>> ListSettings(string prefix) =>
+        _settings.List(prefix);
 
     /// <inheritdoc cref="AuditLog.List"/>
     public IReadOnlyList<AuditRow> ListAudit(string space, long before, int countMax) =>

@@ -49,28 +49,28 @@ public sealed class DueQueries
 
     /// <summary>Reports the queue of each job and retry due in a given minute. Excludes schedule runs.</summary>
     /// <param name="ms">A future time.</param>
-    /// <param name="looksMax">
+    /// <param name="scanMax">
     /// The maximum number of jobs to scan. Jobs that are due in other minutes of the same hour or day may count toward
     /// this limit.
     /// </param>
     /// <param name="found">Called with the queue of each job found.</param>
     /// <returns>False if the scan limit was reached first.</returns>
-    public bool FindQueues(long ms, int looksMax, Action<uint> found) =>
-        _runs.Wheel.FindQueues(DueCounts.MinuteOf(Math.Max(ms, _runs.Wheel.Time + 1)), looksMax, found);
+    public bool FindQueues(long ms, int scanMax, Action<uint> found) =>
+        _runs.Wheel.FindQueues(DueCounts.MinuteOf(Math.Max(ms, _runs.Wheel.Time + 1)), scanMax, found);
 
     /// <summary>Lists scheduled runs without reading the store: see <see cref="TicketScan"/>.</summary>
     /// <param name="queue">The queue; 0 for all queues of all namespaces.</param>
     /// <param name="afterSeq">Lists only runs with a higher sequence number.</param>
-    /// <param name="looksMax">How many tickets to scan.</param>
+    /// <param name="scanMax">How many tickets to scan.</param>
     /// <returns>Null if there are too many tickets.</returns>
-    public IReadOnlyList<long>? ListScheduled(uint queue, long afterSeq, long looksMax)
+    public IReadOnlyList<long>? ListScheduled(uint queue, long afterSeq, long scanMax)
     {
-        if (_runs.Wheel.Count > looksMax)
+        if (_runs.Wheel.Count > scanMax)
         {
             return null;
         }
 
-        var scan = new TicketScan(afterSeq, queue, looksMax);
+        var scan = new TicketScan(afterSeq, queue, scanMax);
         _runs.Wheel.AddTo(scan);
         return scan.IsOverLimit ? null : scan.Seqs;
     }

@@ -14,10 +14,10 @@ public sealed class HistoryQueries
     public long LastOutcome => _history.LastOutcome;
 
     /// <summary>The number of runs that have finished since the last large clock correction.</summary>
-    public long EndedInEra => _history.LastOutcome - _entry.OutcomeBeforeEra;
+    public long FinishedInEra => _history.LastOutcome - _entry.OutcomeBeforeEra;
 
-    /// <inheritdoc cref="RunHistory.PartStarts"/>
-    public IReadOnlyList<long> PartStarts => _history.PartStarts;
+    /// <inheritdoc cref="RunHistory.SegmentStarts"/>
+    public IReadOnlyList<long> SegmentStarts => _history.SegmentStarts;
 
     /// <inheritdoc cref="RunHistory.RejectedFollowUps"/>
     public IReadOnlyList<RejectedFollowUp> RejectedFollowUps => [.. _history.RejectedFollowUps];
@@ -55,11 +55,11 @@ public sealed class HistoryQueries
     /// <summary>Whether this run is dead, and its payload is kept so that it can run again.</summary>
     public bool HasDeadPayload(long seq) => _history.HasDeadPayload(seq);
 
-    /// <inheritdoc cref="RunHistory.MayBeSeen"/>
-    public bool MayBeSeen(long number, long endedMs) => _history.MayBeSeen(number, endedMs);
+    /// <inheritdoc cref="RunHistory.MayBeRetained"/>
+    public bool MayBeRetained(long number, long endedMs) => _history.MayBeRetained(number, endedMs);
 
     /// <summary>The outcomes not yet on an <see cref="OutcomePage"/>, oldest first.</summary>
-    public OutcomeRef[] NewestEnds() => _history.NewestEnds();
+    public OutcomeRef[] NewestOutcomes() => _history.NewestOutcomes();
 
     /// <inheritdoc cref="RunHistory.ListDead"/>
     public long ListDead(

@@ -40,12 +40,12 @@ public sealed class NamespaceQueries
     /// <summary>Whether an owner's version of a unique key is retained.</summary>
     public bool HasKeyVersion(string space, ReadOnlySpan<byte> key, long owner) =>
         _queues.TryFindNamespace(space, out var known)
-        && !_queues.Versions.IsNew(_queues.Versions.OfKey(known, key, version: 1, owner));
+        && !_queues.Versions.IsNew(_queues.Versions.StampForKey(known, key, version: 1, owner));
 
     /// <summary>Whether an owner's version of a schedule name is retained.</summary>
     public bool HasScheduleVersion(string space, ReadOnlySpan<byte> name, long owner) =>
         _queues.TryFindNamespace(space, out var known)
-        && !_queues.Versions.IsNew(_queues.Versions.OfSchedule(known, name, version: 1, owner));
+        && !_queues.Versions.IsNew(_queues.Versions.StampForSchedule(known, name, version: 1, owner));
 
     public string NameOf(uint number) => _queues.Namespace(number).Name;
 
@@ -59,7 +59,7 @@ public sealed class NamespaceQueries
         var (scheduled, ready, leased, failed, dead, unknown) = (0L, 0L, 0L, 0L, 0L, 0L);
         foreach (var number in space.Queues.Values)
         {
-            ref readonly var queue = ref _queues[number].Look;
+            ref readonly var queue = ref _queues[number].ReadOnlyRow;
             scheduled += queue.Scheduled;
             ready += queue.Ready;
             leased += queue.Leased;
@@ -68,7 +68,7 @@ public sealed class NamespaceQueries
             unknown += queue.Unknown;
         }
 
-        return new NamespaceView(space.Name, space.MayHave)
+        return new NamespaceView(space.Name, space.Quotas)
         {
             Queues = space.Queues.Count,
             KeptQueues = space.KeptQueues,
@@ -83,13 +83,13 @@ public sealed class NamespaceQueries
             Failed = failed,
             Dead = dead,
             Unknown = unknown,
-            Stats = _queues.StatsOf(PeriodOwner.Namespace).Show(space.Number),
+            Stats = _queues.StatsOf(PeriodOwner.Namespace).ViewOf(space.Number),
         };
     }
 
     /// <summary>A namespace's limits, or the defaults if it does not exist.</summary>
     public NamespaceLimits LimitsOf(string space) =>
-        _queues.TryFindNamespace(space, out var known) ? known.MayHave : NamespaceLimits.Default;
+        _queues.TryFindNamespace(space, out var known) ? known.Quotas : NamespaceLimits.Default;
 
     /// <summary>
     /// Returns a namespace's minimum interval between schedule occurrences in ms, or the default if the namespace does

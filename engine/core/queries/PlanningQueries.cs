@@ -5,7 +5,7 @@ public sealed class PlanningQueries
 {
     // The number of schedules scanned per acquisition of the engine's lock. Scanning this many takes a few tens of
     // microseconds.
-    private const int PlacesPerLook = 4_096;
+    private const int SlotsPerScan = 4_096;
 
     private readonly ScheduleTable _schedules;
     private readonly ZoneTable _zones;
@@ -17,37 +17,37 @@ public sealed class PlanningQueries
     /// <summary>Lists schedules that need more occurrences planned, most urgent first.</summary>
     /// <param name="countMax">The maximum number of schedules to list.</param>
     /// <param name="except">Schedules to skip; null for none.</param>
-    /// <param name="withoutAnyOnly">Whether to list only schedules that have no planned occurrence left.</param>
+    /// <param name="unarmedOnly">Whether to list only schedules that have no planned occurrence left.</param>
     /// <param name="bytesMax">Stops when the total job payload size reaches this limit.</param>
-    public IReadOnlyList<PlanningRequest> NeededOccurrences(
-        int countMax, IReadOnlySet<long>? except = null, bool withoutAnyOnly = false, long bytesMax = long.MaxValue)
+    public IReadOnlyList<PlanningRequest> ListUnplanned(
+        int countMax, IReadOnlySet<long>? except = null, bool unarmedOnly = false, long bytesMax = long.MaxValue)
     {
-        var (needed, unplanned) = (new List<PlanningRequest>(), _schedules.Unplanned);
-        for (var armed = 0; armed < (withoutAnyOnly ? 1 : ScheduleTable.OccurrencesAhead); armed++)
+        var (result, unplanned) = (new List<PlanningRequest>(), _schedules.Unplanned);
+        for (var armed = 0; armed < (unarmedOnly ? 1 : ScheduleTable.OccurrencesAhead); armed++)
         {
             var schedule = unplanned.Next(armed, 0);
-            for (; schedule != 0 && needed.Count < countMax && bytesMax > 0; schedule = unplanned.Next(armed, schedule))
+            for (; schedule != 0 && result.Count < countMax && bytesMax > 0; schedule = unplanned.Next(armed, schedule))
             {
                 if (except is null || !except.Contains(schedule))
                 {
-                    needed.Add(NeededBy(schedule, armed));
-                    bytesMax -= needed[^1].BytesMax;
+                    result.Add(RequestFor(schedule, armed));
+                    bytesMax -= result[^1].BytesMax;
                 }
             }
         }
 
-        return needed;
+        return result;
     }
 
     /// <summary>
     /// Lists schedules whose armed occurrences were computed with older time zone data, starting at a slot.
     /// </summary>
     /// <returns>The schedules, and the position to continue from; -1 at the end.</returns>
-    public (IReadOnlyList<PlanningRequest> Schedules, int Next) OutdatedOccurrences(int place, int countMax)
+    public (IReadOnlyList<PlanningRequest> Schedules, int Next) ListOutdated(int fromSlot, int countMax)
     {
         var outdated = new List<PlanningRequest>();
-        var end = Math.Min(place + PlacesPerLook, _schedules.SlotCount);
-        foreach (var slot in _schedules.Between(place, end))
+        var end = Math.Min(fromSlot + SlotsPerScan, _schedules.SlotCount);
+        foreach (var slot in _schedules.Between(fromSlot, end))
         {
             if (outdated.Count == countMax)
             {
@@ -67,12 +67,12 @@ public sealed class PlanningQueries
         return (outdated, end < _schedules.SlotCount ? end : -1);
     }
 
-    private PlanningRequest NeededBy(long schedule, int armed)
+    private PlanningRequest RequestFor(long schedule, int armed)
     {
         var isKnown = _schedules.TryGetSlot(schedule, out var slot);
         Invariant.Holds(isKnown);
         ref readonly var row = ref _schedules.Peek(slot);
-        return RequestOf(in row, row.KnownMs, armed);
+        return RequestOf(in row, row.PlannedUntilMs, armed);
     }
 
     private PlanningRequest RequestOf(in ScheduleRow row, long afterMs, int armed) => new(
@@ -82,10 +82,10 @@ public sealed class PlanningQueries
         FinishedMs = _schedules.History.Of(in row).FinishedMs,
         Calendar = _schedules.Calendars.Of(in row),
         MovedAfterMs = row.MovesOccurrences ? _schedules.Calendars[row.Seq].MovedAfterMs : null,
-        HasFirstTimes = row.MovesOccurrences && _schedules.Calendars[row.Seq].HasFirstTimes,
+        IsFirstDefinition = row.MovesOccurrences && _schedules.Calendars[row.Seq].IsFirstDefinition,
         SplitMs = row.MovesOccurrences ? _schedules.Calendars[row.Seq].SplitMs : null,
         IsPaused = row.IsPaused,
         BytesMax = 1L << row.Terms.SizeClass,
-        Passed = _schedules.FiredRanges.Of(row.Seq, afterMs),
+        FiredRanges = _schedules.FiredRanges.Of(row.Seq, afterMs),
     };
 }

@@ -17,11 +17,12 @@ public sealed class QueueQueries
         _queues.Namespace(namespaceNumber).Queues.TryGetValue(name, out queue);
 
     /// <summary>Like <see cref="TryGet"/>, but also finds the last deleted queue of this name.</summary>
-    public bool TryGetPast(uint namespaceNumber, string name, out uint queue)
+    public bool TryGetIncludingDeleted(uint namespaceNumber, string name, out uint queue)
     {
         queue = TryGet(namespaceNumber, name, out var known)
             ? known
-            : _queues.DeletedOf(_queues.Namespace(namespaceNumber)).LastOrDefault(past => _queues[past].Name == name);
+            : _queues.DeletedOf(_queues.Namespace(namespaceNumber))
+                .LastOrDefault(deleted => _queues[deleted].Name == name);
         return queue != 0;
     }
 
@@ -36,7 +37,7 @@ public sealed class QueueQueries
     public IReadOnlyList<uint> InNamespace(uint namespaceNumber) =>
         [.. _queues.Namespace(namespaceNumber).Queues.Values, .. _queues.DeletedOf(_queues.Namespace(namespaceNumber))];
 
-    public QueueView Get(uint queue) => _queues[queue].Show();
+    public QueueView Get(uint queue) => _queues[queue].ToView();
 
     public uint NamespaceOf(uint queue) => _queues[queue].Namespace;
 
@@ -47,7 +48,7 @@ public sealed class QueueQueries
     public bool HasExpired(uint queue) => _queues[queue].Expired > 0;
 
     /// <summary>Stats for a queue or namespace. All zero if it has had no activity.</summary>
-    public StatsView StatsOf(PeriodOwner kind, uint owner) => _queues.StatsOf(kind).Show(owner);
+    public StatsView StatsOf(PeriodOwner kind, uint owner) => _queues.StatsOf(kind).ViewOf(owner);
 
     /// <summary>
     /// Returns the stats so far for the most recent hour and day in which a queue or namespace was active. Stats for
@@ -73,20 +74,20 @@ public sealed class QueueQueries
     /// <param name="space">The namespace.</param>
     /// <param name="queue">The queue; 0 for all queues of the namespace.</param>
     /// <param name="afterSeq">Lists only runs with a higher sequence number.</param>
-    /// <param name="looksMax">How many tickets to scan.</param>
+    /// <param name="scanMax">How many tickets to scan.</param>
     /// <returns>Null if there are too many tickets.</returns>
-    public IReadOnlyList<long>? ListReady(uint space, uint queue, long afterSeq, long looksMax)
+    public IReadOnlyList<long>? ListReady(uint space, uint queue, long afterSeq, long scanMax)
     {
-        var scan = new TicketScan(afterSeq, queue, looksMax);
+        var scan = new TicketScan(afterSeq, queue, scanMax);
         _ready.AddTo(scan, other => queue == 0 ? NamespaceOf(other) == space : other == queue);
         return scan.IsOverLimit ? null : scan.Seqs;
     }
 
     /// <summary>Which queue setting blocks a ready run from being leased.</summary>
-    public BlockedRun HoldOf(long seq, uint queue) => _ready.HoldOf(_queues[queue], seq);
+    public BlockedRun BlockerOf(long seq, uint queue) => _ready.BlockerOf(_queues[queue], seq);
 
     /// <summary>Which queue setting blocks the ready runs of a fairness key from being leased.</summary>
-    public BlockedRun HoldOfKey(in KeyView key) => _ready.HoldOfKey(_queues[key.Queue], key.Number);
+    public BlockedRun BlockerOfKey(in KeyView key) => _ready.BlockerOfKey(_queues[key.Queue], key.Number);
 
     /// <summary>Whether a dead or unknown run blocks its key in an ordered queue.</summary>
     public bool IsBlocking(long seq) => _ready.IsBlocking(seq);
@@ -114,27 +115,28 @@ public sealed class QueueQueries
 
     /// <summary>The effective policy of a job in its current queue.</summary>
     public RunPolicy RulesOf(in JobRecord job, uint queue) =>
-        (job.Spec.Policy ?? RunPolicy.Unset).Within(_queues[queue].Rules);
+        (job.Spec.Policy ?? RunPolicy.Unset).WithDefaults(_queues[queue].EffectivePolicy);
 
     /// <summary>
     /// Lists queues whose last attempt failed or whose jobs are waiting for a worker, and ordered queues that have
     /// blocked keys or waiting jobs. Omits paused and deleted queues.
     /// </summary>
     /// <param name="from">The queue to start after; 0 for the first page.</param>
-    /// <param name="placesMax">How many queues to scan.</param>
+    /// <param name="scanMax">How many queues to scan.</param>
     /// <param name="into">Receives the queues.</param>
     /// <returns>The queue to continue after; 0 at the end.</returns>
-    public uint ListAlerting(uint from, int placesMax, List<QueueView> into)
+    public uint ListAlerting(uint from, int scanMax, List<QueueView> into)
     {
-        var end = (uint)Math.Min(Count, from + placesMax);
+        var end = (uint)Math.Min(Count, from + scanMax);
         for (var number = from + 1; number <= end; number++)
         {
             var queue = _queues[number];
-            if (queue is { LeavesMs: 0, IsPaused: false }
-                && (queue.Grantable > 0 || queue.Look.ConsecutiveFailures > 0 || queue.Look.BlockedKeys > 0
-                    || (queue.Ordering != KeyOrdering.None && queue.Look.Ready > 0)))
+            if (queue is { PurgeAtMs: 0, IsPaused: false }
+                && (queue.Grantable > 0 || queue.ReadOnlyRow.ConsecutiveFailures > 0
+                    || queue.ReadOnlyRow.BlockedKeys > 0
+                    || (queue.Ordering != KeyOrdering.None && queue.ReadOnlyRow.Ready > 0)))
             {
-                into.Add(queue.Show());
+                into.Add(queue.ToView());
             }
         }
 
@@ -143,24 +145,24 @@ public sealed class QueueQueries
 
     /// <summary>Lists all queues with their job counts, except deleted queues.</summary>
     /// <param name="from">The queue to start after; 0 for the first page.</param>
-    /// <param name="placesMax">How many queues to scan.</param>
+    /// <param name="scanMax">How many queues to scan.</param>
     /// <param name="into">Receives the queues.</param>
     /// <returns>The queue to continue after; 0 at the end.</returns>
-    public uint ListBusy(uint from, int placesMax, List<QueueLoad> into)
+    public uint ListBusy(uint from, int scanMax, List<QueueLoad> into)
     {
-        var end = (uint)Math.Min(Count, from + placesMax);
+        var end = (uint)Math.Min(Count, from + scanMax);
         for (var number = from + 1; number <= end; number++)
         {
             var queue = _queues[number];
-            if (queue.LeavesMs == 0)
+            if (queue.PurgeAtMs == 0)
             {
-                ref readonly var look = ref queue.Look;
-                var jobs = _queues.StatsOf(PeriodOwner.Queue).RecentStarts(number) + look.Ready + look.Leased;
-                var live = look.Scheduled + look.Ready + look.Leased;
+                ref readonly var counts = ref queue.ReadOnlyRow;
+                var jobs = _queues.StatsOf(PeriodOwner.Queue).RecentStarts(number) + counts.Ready + counts.Leased;
+                var live = counts.Scheduled + counts.Ready + counts.Leased;
                 into.Add(new QueueLoad(number, queue.Namespace, jobs)
                 {
                     Live = live,
-                    Received = live + look.Succeeded + look.Dead + look.Expired + look.Unknown,
+                    Received = live + counts.Succeeded + counts.Dead + counts.Expired + counts.Unknown,
                 });
             }
         }

@@ -24,7 +24,7 @@ public sealed class RunQueries
     public long NextLive(long afterSeq) => _runs.NextLive(afterSeq);
 
     /// <summary>Returns the live run for a job record. Its state is None if the run is not live.</summary>
-    public RunView Look(in JobRecord job) => _lookup.Look(in job);
+    public RunView ViewOf(in JobRecord job) => _lookup.ViewOf(in job);
 
     /// <summary>
     /// Finds a live run by sequence number. Reads the store, so use it only for tests and diagnostics.
@@ -38,7 +38,7 @@ public sealed class RunQueries
 
         var job = new JobRecord[1];
         _store.ReadJobs([seq], job);
-        return Look(in job[0]);
+        return ViewOf(in job[0]);
     }
 
     /// <summary>
@@ -48,12 +48,12 @@ public sealed class RunQueries
 
     /// <summary>Lists live runs that have failed several times, most recent failure first.</summary>
     /// <param name="attemptsMin">Lists only runs with at least this many attempts.</param>
-    /// <param name="lookedAtMax">How many failed runs to scan.</param>
+    /// <param name="scanMax">How many failed runs to scan.</param>
     /// <param name="into">Receives the runs and their queues.</param>
     public void ListRepeatedlyFailing(
-        int attemptsMin, int lookedAtMax, List<(long Seq, uint Queue, long FailedMs)> into)
+        int attemptsMin, int scanMax, List<(long Seq, uint Queue, long FailedMs)> into)
     {
-        for (var slot = _runs.NewestFailed; slot >= 0 && lookedAtMax > 0; lookedAtMax--)
+        for (var slot = _runs.NewestFailed; slot >= 0 && scanMax > 0; scanMax--)
         {
             ref readonly var row = ref _runs.Peek(slot);
             if (row.Attempts >= attemptsMin)
@@ -68,17 +68,17 @@ public sealed class RunQueries
     /// <summary>Lists live runs whose last attempt failed, in the order of their failures.</summary>
     /// <param name="from">The position to start at.</param>
     /// <param name="isOldestFirst">Whether the oldest failure comes first.</param>
-    /// <param name="lookedAtMax">How many runs to scan.</param>
+    /// <param name="scanMax">How many runs to scan.</param>
     /// <param name="listedMax">How many runs to list.</param>
-    /// <param name="isWanted">Filters runs by queue and state.</param>
+    /// <param name="filter">Filters runs by queue and state.</param>
     /// <param name="into">Receives the cursors of the runs.</param>
     /// <returns>The next cursor; null at the end.</returns>
     public FailedCursor? ListFailed(
         FailedCursor from,
         bool isOldestFirst,
-        int lookedAtMax,
+        int scanMax,
         int listedMax,
-        Func<uint, RunState, bool> isWanted,
+        Func<uint, RunState, bool> filter,
         List<FailedCursor> into)
     {
         // If the cursor's run has left the list or failed again, its links no longer mark the position, so rescan the
@@ -88,20 +88,20 @@ public sealed class RunQueries
             slot = isOldestFirst ? _runs.OldestFailed : _runs.NewestFailed;
         }
 
-        for (var start = from.Start; slot >= 0; lookedAtMax--)
+        for (var start = from.Start; slot >= 0; scanMax--)
         {
             ref readonly var row = ref _runs.Peek(slot);
             var hasStarted = isOldestFirst ? row.Failure >= start : row.Failure <= start;
             start = hasStarted ? row.Failure : start;
-            var place = new FailedCursor(row.Seq, row.Failure, start);
-            if (lookedAtMax == 0 || into.Count == listedMax)
+            var cursor = new FailedCursor(row.Seq, row.Failure, start);
+            if (scanMax == 0 || into.Count == listedMax)
             {
-                return place;
+                return cursor;
             }
 
-            if (hasStarted && isWanted(row.Queue, row.State))
+            if (hasStarted && filter(row.Queue, row.State))
             {
-                into.Add(place);
+                into.Add(cursor);
             }
 
             slot = isOldestFirst ? row.NewerFailed : row.OlderFailed;

@@ -3,7 +3,7 @@ namespace Sched.Engine;
 /// <summary>Queries schedules, their changes and their recent runs.</summary>
 public sealed class ScheduleQueries
 {
-    private const long TimeoutFactor = 3;
+    private const long GraceFactor = 3;
 
     private readonly ApplyContext _entry;
     private readonly QueueTable _queues;
@@ -18,9 +18,9 @@ public sealed class ScheduleQueries
         (_entry, _queues, _schedules, _runs, _builds, _handler) = (entry, queues, schedules, runs, builds, handler);
 
     public ScheduleView? Find(uint space, ReadOnlySpan<byte> name) =>
-        _schedules.TryGetSlotByName(space, name, out var slot) ? Show(slot) : null;
+        _schedules.TryGetSlotByName(space, name, out var slot) ? ViewAt(slot) : null;
 
-    public ScheduleView? Find(long seq) => seq > 0 && _schedules.TryGetSlot(seq, out var slot) ? Show(slot) : null;
+    public ScheduleView? Find(long seq) => seq > 0 && _schedules.TryGetSlot(seq, out var slot) ? ViewAt(slot) : null;
 
     /// <summary>See <see cref="ScheduleHandler.Admit"/>. Also returns the bytes that the put would add.</summary>
     public (ResultCode Code, int AddedBytes) Admit(string space, in ScheduleSpec spec, int created, long addedBytes) =>
@@ -31,17 +31,17 @@ public sealed class ScheduleQueries
     /// <summary>Lists schedules in slot order.</summary>
     /// <param name="space">A namespace; null for all.</param>
     /// <param name="filter">Selects the schedules to list.</param>
-    /// <param name="fromPlace">The position to start at.</param>
-    /// <param name="placesMax">How many slots to scan.</param>
+    /// <param name="fromSlot">The position to start at.</param>
+    /// <param name="scanMax">How many slots to scan.</param>
     /// <param name="into">Receives the schedules.</param>
     /// <param name="listedMax">How many schedules to list.</param>
     /// <returns>The position to continue from; 0 at the end.</returns>
     public int List(
-        uint? space, ScheduleFilter filter, int fromPlace, int placesMax, List<ScheduleView> into,
+        uint? space, ScheduleFilter filter, int fromSlot, int scanMax, List<ScheduleView> into,
         int listedMax = int.MaxValue)
     {
-        var end = (int)Math.Min(_schedules.SlotCount, (long)fromPlace + placesMax);
-        foreach (var slot in _schedules.Between(fromPlace, end))
+        var end = (int)Math.Min(_schedules.SlotCount, (long)fromSlot + scanMax);
+        foreach (var slot in _schedules.Between(fromSlot, end))
         {
             if (into.Count == listedMax)
             {
@@ -53,7 +53,7 @@ public sealed class ScheduleQueries
                 && (!filter.HasFlag(ScheduleFilter.Late) || LateSince(in row) is not null)
                 && (!filter.HasFlag(ScheduleFilter.Failed) || HasLastRunFailed(in _schedules.History.Of(in row))))
             {
-                into.Add(Show(slot));
+                into.Add(ViewAt(slot));
             }
         }
 
@@ -64,20 +64,20 @@ public sealed class ScheduleQueries
     /// Lists schedules that have gone too long without a successful run, in the order of their slots in the schedule
     /// table.
     /// </summary>
-    /// <param name="fromPlace">The position to start at.</param>
-    /// <param name="placesMax">How many slots to scan.</param>
+    /// <param name="fromSlot">The position to start at.</param>
+    /// <param name="scanMax">How many slots to scan.</param>
     /// <param name="into">Receives the schedules.</param>
     /// <returns>The position to continue from; 0 at the end.</returns>
-    public int ListLate(int fromPlace, int placesMax, List<OverdueSchedule> into)
+    public int ListLate(int fromSlot, int scanMax, List<OverdueSchedule> into)
     {
-        var end = (int)Math.Min(_schedules.SlotCount, (long)fromPlace + placesMax);
-        foreach (var slot in _schedules.Between(fromPlace, end))
+        var end = (int)Math.Min(_schedules.SlotCount, (long)fromSlot + scanMax);
+        foreach (var slot in _schedules.Between(fromSlot, end))
         {
             ref readonly var row = ref _schedules.Peek(slot);
             if (LateSince(in row) is not null)
             {
                 into.Add(new OverdueSchedule(
-                    row.Revision, row.Namespace, row.Terms.Queue, _schedules.History.Of(in row).AwaitedMs));
+                    row.Revision, row.Namespace, row.Terms.Queue, _schedules.History.Of(in row).ExpectedSinceMs));
             }
         }
 
@@ -87,14 +87,14 @@ public sealed class ScheduleQueries
     /// <summary>
     /// Lists when each schedule last had a successful run, in the order of the slots in the schedule table.
     /// </summary>
-    /// <param name="fromPlace">The position to start at.</param>
-    /// <param name="placesMax">How many slots to scan.</param>
+    /// <param name="fromSlot">The position to start at.</param>
+    /// <param name="scanMax">How many slots to scan.</param>
     /// <param name="into">Receives the schedules. Backfills are omitted.</param>
     /// <returns>The position to continue from; 0 at the end.</returns>
-    public int ListSuccesses(int fromPlace, int placesMax, List<LastSuccess> into)
+    public int ListSuccesses(int fromSlot, int scanMax, List<LastSuccess> into)
     {
-        var end = (int)Math.Min(_schedules.SlotCount, (long)fromPlace + placesMax);
-        foreach (var slot in _schedules.Between(fromPlace, end))
+        var end = (int)Math.Min(_schedules.SlotCount, (long)fromSlot + scanMax);
+        foreach (var slot in _schedules.Between(fromSlot, end))
         {
             ref readonly var row = ref _schedules.Peek(slot);
             if (!row.IsBackfill)
@@ -133,8 +133,8 @@ public sealed class ScheduleQueries
 
     /// <inheritdoc cref="ChangeLog.List"/>
     public ChangeCursor? ListChanges(
-        uint space, ChangeCursor from, int lookedAtMax, int listedMax, List<ChangeCursor> into) =>
-        _schedules.Changes.List(space, from, lookedAtMax, listedMax, into);
+        uint space, ChangeCursor from, int scanMax, int listedMax, List<ChangeCursor> into) =>
+        _schedules.Changes.List(space, from, scanMax, listedMax, into);
 
     /// <summary>
     /// A schedule's recent daily stats, oldest first. Older days are in the store: <see cref="PeriodOwner.Schedule"/>.
@@ -145,17 +145,17 @@ public sealed class ScheduleQueries
             : [];
 
     /// <summary>
-    /// Sequence number of this schedule's newest outcome; 0 for none. <see cref="OutcomeRef.Back"/> links to older
-    /// outcomes.
+    /// Sequence number of this schedule's newest outcome; 0 for none. <see cref="OutcomeRef.PreviousDistance"/>
+    /// links to older outcomes.
     /// </summary>
-    public long NewestEndOf(long schedule) => _runs.NewestEndOf(schedule);
+    public long NewestOutcomeOf(long schedule) => _runs.NewestOutcomeOf(schedule);
 
     /// <summary>
     /// Whether a schedule run that fails at the given time is not retried after the given wait, so that it does not
     /// block the schedule's next occurrence. Only applies to runs with the default retry policy.
     /// </summary>
-    public bool IsOvertaken(long seq, RunPolicy rules, long failedMs, long waitMs) =>
-        rules.HasDefaultRetries && _runs.IsOvertaken(seq, failedMs, waitMs);
+    public bool IsRetryTooLate(long seq, RunPolicy rules, long failedMs, long waitMs) =>
+        rules.HasDefaultRetries && _runs.IsRetryTooLate(seq, failedMs, waitMs);
 
     /// <summary>Whether an application declares the schedule set in code. False for the set of a YAML file.</summary>
     public bool IsSetClaimed(string space, string set) => _builds.Contains(space, set);
@@ -164,23 +164,23 @@ public sealed class ScheduleQueries
     public long OwnerOfSet(string space, string set) => _builds.OwnerOf(space, set);
 
     /// <summary>The state that an application stored with its schedule set.</summary>
-    public long[] RememberedOfSet(string space, string set) => _builds.RememberedOf(space, set);
+    public long[] StateOfSet(string space, string set) => _builds.StateOf(space, set);
 
     private static bool HasLastRunFailed(in OccurrenceHistory history) => history.FailedMs > history.SucceededMs;
 
     private long? LateSince(in ScheduleRow row)
     {
         ref readonly var history = ref _schedules.History.Of(in row);
-        if (history.AwaitedMs == 0)
+        if (history.ExpectedSinceMs == 0)
         {
             return null;
         }
 
         var afterMs = row.LateAfterSeconds > 0 ? row.LateAfterSeconds * 1_000L : LateAfterMs(in row, in history);
-        var sinceMs = history.AwaitedMs + afterMs;
+        var sinceMs = history.ExpectedSinceMs + afterMs;
         if (sinceMs <= _entry.ClockMs && row.LateAfterSeconds == 0)
         {
-            sinceMs = Math.Max(sinceMs, TimeoutUntilMs(in row, in history));
+            sinceMs = Math.Max(sinceMs, GraceUntilMs(in row, in history));
         }
 
         return sinceMs <= _entry.ClockMs ? sinceMs : null;
@@ -190,8 +190,8 @@ public sealed class ScheduleQueries
     /// The time until which a running job keeps its schedule from being reported as late: its start time plus three
     /// times its usual duration. Returns 0 if no job is running.
     /// </summary>
-    private long TimeoutUntilMs(in ScheduleRow row, in OccurrenceHistory history) =>
-        _runs.RunningSinceMs(in row) is > 0 and var sinceMs ? sinceMs + (TimeoutFactor * history.UsualRunMs) : 0;
+    private long GraceUntilMs(in ScheduleRow row, in OccurrenceHistory history) =>
+        _runs.RunningSinceMs(in row) is > 0 and var sinceMs ? sinceMs + (GraceFactor * history.TypicalRunMs) : 0;
 
     /// <summary>
     /// The default time after an occurrence at which a schedule without a successful run counts as late. It is the
@@ -205,11 +205,11 @@ public sealed class ScheduleQueries
             return Limits.DueMsMax;
         }
 
-        var nextMs = history.AfterAwaitedMs == 0 ? Limits.LateMsMax : history.AfterAwaitedMs - history.AwaitedMs;
+        var nextMs = history.NextExpectedMs == 0 ? Limits.LateMsMax : history.NextExpectedMs - history.ExpectedSinceMs;
         return Math.Clamp(row.Running + row.Waiting == 0 ? 0 : nextMs, Limits.LateMsMin, Limits.LateMsMax);
     }
 
-    private ScheduleView Show(int slot)
+    private ScheduleView ViewAt(int slot)
     {
         ref readonly var row = ref _schedules.Peek(slot);
         var armed = new List<PlannedOccurrence>(ScheduleTable.OccurrencesAhead);
@@ -233,7 +233,7 @@ public sealed class ScheduleQueries
             Note = _schedules.NoteOf(row.Seq),
             IsBackfill = row.IsBackfill,
             IsExhausted = row.IsExhausted,
-            KnownMs = row.KnownMs,
+            PlannedUntilMs = row.PlannedUntilMs,
             Armed = armed,
             Runs = live,
             ManualRuns = Array.FindAll(live, _runs.IsManual),
@@ -246,7 +246,7 @@ public sealed class ScheduleQueries
             Calendar = _schedules.Calendars.Of(in row),
             MovesOccurrences = row.MovesOccurrences,
             LateSinceMs = LateSince(in row),
-            UsualRunMs = history.UsualRunMs,
+            TypicalRunMs = history.TypicalRunMs,
             RecentRuns = row.History < 0 ? [] : _schedules.History.RecentOf(in row),
             Totals = row.History < 0 ? [] : [0, .. history.Totals],
         };

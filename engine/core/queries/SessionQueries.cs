@@ -27,7 +27,7 @@ public sealed class SessionQueries
     public IReadOnlyList<SessionView> List(uint after, int countMax) => _leases.List(after, countMax);
 
     public SessionView? Find(uint number) =>
-        _leases.TryFindSession(number, out var session) ? _leases.Show(session) : null;
+        _leases.TryFindSession(number, out var session) ? _leases.Describe(session) : null;
 
     /// <summary>Finds the number of a session that is open or was closed within the last day.</summary>
     public bool TryFind(SessionId id, out uint number) => _leases.TryFindSession(id, out number);
@@ -49,6 +49,6 @@ public sealed class SessionQueries
         && !known.WorkerQuarantine.MustWait(_queues[queue], known.Leased, clockMs - _entry.SteppedMs)
         && _ready.HasRunsFor(_queues[queue], known, more, clockMs);
 
-    /// <inheritdoc cref="QueueTable.MayNameSession"/>
-    public bool MayBeReferenced(long closedMs) => _queues.MayNameSession(closedMs);
+    /// <inheritdoc cref="QueueTable.MayReferToSession"/>
+    public bool MayBeReferenced(long closedMs) => _queues.MayReferToSession(closedMs);
 }

@@ -37,8 +37,8 @@ internal sealed class DeadRuns(ChunkPool pool, int hours)
         {
             var middle = (low + high) / 2;
             var halves = _halves.EnumerateFrom(2 * middle);
-            var isThere = TryReadNext(ref halves, out var run);
-            Invariant.Holds(isThere);
+            var exists = TryReadNext(ref halves, out var run);
+            Invariant.Holds(exists);
             (low, high) = run.NumberInCluster < number ? (middle + 1, high) : (low, middle);
         }
 
@@ -61,7 +61,7 @@ internal sealed class DeadRuns(ChunkPool pool, int hours)
         _halves.RemoveFirst();
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.Pass(_halves);
+    public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_halves);
 
     private static bool TryReadNext(ref TicketList.Enumerator halves, out DeadRun run)
     {

@@ -45,10 +45,10 @@ internal sealed class DueCounts
 
     public void Add(long dueMs, long runs) => AddAt(MinuteOf(dueMs), runs);
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassMany(
+    public void SerializeFields(ref SnapshotFields fields) => fields.SerializeLargeList(
         MinutesInUse(),
         default,
-        static (ref fields, minute) => (fields.Pass(minute.Number), fields.Pass(minute.Runs)),
+        static (ref fields, minute) => (fields.Serialize(minute.Number), fields.Serialize(minute.Runs)),
         minute => AddAt(minute.Number, minute.Runs));
 
     private List<(long Number, long Runs)> MinutesInUse()

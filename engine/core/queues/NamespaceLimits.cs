@@ -28,10 +28,10 @@ public readonly record struct NamespaceLimits(
     /// <summary>
     /// Returns these limits, with each zero replaced by the corresponding value from the given current limits.
     /// </summary>
-    public NamespaceLimits Over(in NamespaceLimits present) => new(
-        Queues == 0 ? present.Queues : Queues,
-        Schedules == 0 ? present.Schedules : Schedules,
-        Jobs == 0 ? present.Jobs : Jobs,
-        PayloadBytes == 0 ? present.PayloadBytes : PayloadBytes,
-        SubmitsPerSecond == 0 ? present.SubmitsPerSecond : SubmitsPerSecond);
+    public NamespaceLimits WithDefaults(in NamespaceLimits current) => new(
+        Queues == 0 ? current.Queues : Queues,
+        Schedules == 0 ? current.Schedules : Schedules,
+        Jobs == 0 ? current.Jobs : Jobs,
+        PayloadBytes == 0 ? current.PayloadBytes : PayloadBytes,
+        SubmitsPerSecond == 0 ? current.SubmitsPerSecond : SubmitsPerSecond);
 }

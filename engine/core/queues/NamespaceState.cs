@@ -72,7 +72,7 @@ internal sealed class NamespaceState(uint number, string name)
         : UsedBytes > QuotaFactorForRuns * _limits.PayloadBytes ? ResultCode.PayloadQuota
         : ResultCode.Done;
 
-    public NamespaceLimits MayHave => _limits;
+    public NamespaceLimits Quotas => _limits;
 
     public bool HasCapacityForQueue => Queues.Count + KeptQueues < _limits.Queues;
 
@@ -85,7 +85,7 @@ internal sealed class NamespaceState(uint number, string name)
             LastSkip = (ResultCode.Done, 0);
         }
 
-        _limits = limits.Over(in _limits);
+        _limits = limits.WithDefaults(in _limits);
         _submitRate = _limits.SubmitRate;
         _submits.Change(in _submitRate, nowMs);
     }
@@ -135,22 +135,22 @@ internal sealed class NamespaceState(uint number, string name)
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        IsDeleted = fields.Pass(IsDeleted);
-        CreateQueues = fields.Pass(CreateQueues);
-        ScheduleIntervalMs = fields.Pass(ScheduleIntervalMs);
-        _limits = fields.Pass(_limits);
+        IsDeleted = fields.Serialize(IsDeleted);
+        CreateQueues = fields.Serialize(CreateQueues);
+        ScheduleIntervalMs = fields.Serialize(ScheduleIntervalMs);
+        _limits = fields.Serialize(_limits);
         _submitRate = _limits.SubmitRate;
-        _submits = fields.Pass(_submits);
-        Sessions = fields.Pass(Sessions);
-        Schedules = fields.Pass(Schedules);
-        ScheduleBytes = fields.Pass(ScheduleBytes);
-        ScheduleSets = fields.Pass(ScheduleSets);
-        LastSkip = ((ResultCode)fields.Pass((int)LastSkip.Quota), fields.Pass(LastSkip.AtMs));
-        FollowUps = fields.Pass(FollowUps);
-        LiveJobs = fields.Pass(LiveJobs);
-        PayloadBytes = fields.Pass(PayloadBytes);
-        _reservedJobs = fields.Pass(_reservedJobs);
-        _reservedBytes = fields.Pass(_reservedBytes);
+        _submits = fields.Serialize(_submits);
+        Sessions = fields.Serialize(Sessions);
+        Schedules = fields.Serialize(Schedules);
+        ScheduleBytes = fields.Serialize(ScheduleBytes);
+        ScheduleSets = fields.Serialize(ScheduleSets);
+        LastSkip = ((ResultCode)fields.Serialize((int)LastSkip.Quota), fields.Serialize(LastSkip.AtMs));
+        FollowUps = fields.Serialize(FollowUps);
+        LiveJobs = fields.Serialize(LiveJobs);
+        PayloadBytes = fields.Serialize(PayloadBytes);
+        _reservedJobs = fields.Serialize(_reservedJobs);
+        _reservedBytes = fields.Serialize(_reservedBytes);
     }
 
     private bool AllowsSubmit(long nowMs) => _submits.Allows(in _submitRate, nowMs);

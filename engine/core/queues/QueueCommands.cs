@@ -13,7 +13,7 @@ internal sealed class QueueCommands(
 {
     public Result Put(PutNamespace put)
     {
-        if (put.ScheduleIntervalMs is < 0 or > Limits.ScheduleIntervalMsMax || !CommandBounds.Hold(put.Limits))
+        if (put.ScheduleIntervalMs is < 0 or > Limits.ScheduleIntervalMsMax || !CommandBounds.IsValid(put.Limits))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
@@ -41,7 +41,8 @@ internal sealed class QueueCommands(
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        if (!CommandBounds.Hold(put.Defaults) || !CommandBounds.Hold(put.Limits) || !CommandBounds.Hold(put.History)
+        if (!CommandBounds.IsValid(put.Defaults) || !CommandBounds.IsValid(put.Limits)
+            || !CommandBounds.IsValid(put.History)
             || put.AgingMs is < 0 or > Limits.AgingMsMax || !Enum.IsDefined(put.Ordering))
         {
             return Result.Of(ResultCode.OutOfBounds);
@@ -117,10 +118,11 @@ internal sealed class QueueCommands(
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        var hasBatches = batches.Index.CountUnfinished(space.Number) > 0 || batches.Index.IsOwing(space.Number);
+        var hasBatches = batches.Index.CountUnfinished(space.Number) > 0
+            || batches.Index.HasPendingFollowUp(space.Number);
         if (space.LiveJobs + space.FollowUps > 0 || space.Schedules > 0 || space.Sessions > 0
             || (hasBatches && !delete.EndsBatches) || space.Name == JobEngine.DefaultNamespace
-            || space.Queues.Values.Any(queue => queues[queue].Look.BlockedKeys > 0))
+            || space.Queues.Values.Any(queue => queues[queue].ReadOnlyRow.BlockedKeys > 0))
         {
             return Result.Of(ResultCode.NotEmpty);
         }
@@ -141,8 +143,8 @@ internal sealed class QueueCommands(
             return Result.Of(ResultCode.Partial);
         }
 
-        bulk.ForgetAll(space.Name);
-        builds.ForgetAll(space.Name);
+        bulk.RemoveAll(space.Name);
+        builds.RemoveAll(space.Name);
         tokens.Revoke(delete.Tokens);
         if (delete.Setting is { } setting)
         {
@@ -178,7 +180,7 @@ internal sealed class QueueCommands(
             return Result.Of(ResultCode.QueueNotFound);
         }
 
-        if (!CommandBounds.IsNote(pause.Note))
+        if (!CommandBounds.IsValidNote(pause.Note))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
@@ -192,7 +194,7 @@ internal sealed class QueueCommands(
 
         queue.IsPaused = pause.IsPaused;
         queue.Note = !pause.IsPaused ? "" : pause.Note.Length > 0 ? pause.Note : queue.Note;
-        ready.NoteGrantable(queue, wasGrantable);
+        ready.NotifyIfGrantable(queue, wasGrantable);
         return Result.Of(ResultCode.Done);
     }
 }

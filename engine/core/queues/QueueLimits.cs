@@ -23,7 +23,8 @@ public readonly record struct QueueLimits(RunLimit All, RunLimit PerKey)
             (kinds.HasFlag(LimitKinds.KeyConcurrency) ? other : this).PerKey.MaxConcurrency,
             (kinds.HasFlag(LimitKinds.KeyRate) ? other : this).PerKey.Rate));
 
-    internal QueueLimits Pass(ref SnapshotFields fields) => new(All.Pass(ref fields), PerKey.Pass(ref fields));
+    internal QueueLimits Serialize(ref SnapshotFields fields) =>
+        new(All.Serialize(ref fields), PerKey.Serialize(ref fields));
 }
 
 /// <summary>A selection of a queue's four limits.</summary>
@@ -42,9 +43,9 @@ public readonly record struct RunLimit(int MaxConcurrency, Rate Rate)
 {
     public bool HasCapacityFor(long leased) => MaxConcurrency == 0 || leased < MaxConcurrency;
 
-    internal RunLimit Pass(ref SnapshotFields fields) => new(
-        fields.Pass(MaxConcurrency),
-        new Rate(fields.Pass(Rate.Count), fields.Pass(Rate.PeriodMs), fields.Pass(Rate.Burst)));
+    internal RunLimit Serialize(ref SnapshotFields fields) => new(
+        fields.Serialize(MaxConcurrency),
+        new Rate(fields.Serialize(Rate.Count), fields.Serialize(Rate.PeriodMs), fields.Serialize(Rate.Burst)));
 }
 
 /// <summary>

@@ -26,7 +26,7 @@ internal struct QueueRow : IRow
     /// <summary>Moving average of the run time of successful runs, in microseconds.</summary>
     public long MeanRunUs;
 
-    public RateLimiter Gate;
+    public RateLimiter Limiter;
     public SessionActivity Successes;
     public SessionActivity Openings;
     public long NextIdleRecordMs;
@@ -36,7 +36,7 @@ internal struct QueueRow : IRow
     public int FollowUps;
     public int BlockedKeys;
     public long KeptMs;
-    public int FirstPassed;
+    public int FirstSkipped;
     public PriorityBands Bands;
 
     /// <summary>The number of live or finished runs whose last attempt failed.</summary>
@@ -45,34 +45,34 @@ internal struct QueueRow : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Scheduled);
-        fields.Pass(ref Ready);
-        fields.Pass(ref Leased);
-        fields.Pass(ref Succeeded);
-        fields.Pass(ref Dead);
-        fields.Pass(ref Cancelled);
-        fields.Pass(ref Expired);
-        fields.Pass(ref Unknown);
-        fields.Pass(ref Throttled);
-        fields.Pass(ref ConsecutiveFailures);
-        fields.Pass(ref LastFailed);
-        fields.Pass(ref RecoveredMs);
-        fields.Pass(ref LiveFailed);
-        fields.Pass(ref ThrottledUntilMs);
-        fields.Pass(ref LastOutcome);
-        fields.Pass(ref OutcomeFloor);
-        fields.Pass(ref MeanRunUs);
-        fields.Pass(ref Gate.FullAt);
+        fields.Serialize(ref Scheduled);
+        fields.Serialize(ref Ready);
+        fields.Serialize(ref Leased);
+        fields.Serialize(ref Succeeded);
+        fields.Serialize(ref Dead);
+        fields.Serialize(ref Cancelled);
+        fields.Serialize(ref Expired);
+        fields.Serialize(ref Unknown);
+        fields.Serialize(ref Throttled);
+        fields.Serialize(ref ConsecutiveFailures);
+        fields.Serialize(ref LastFailed);
+        fields.Serialize(ref RecoveredMs);
+        fields.Serialize(ref LiveFailed);
+        fields.Serialize(ref ThrottledUntilMs);
+        fields.Serialize(ref LastOutcome);
+        fields.Serialize(ref OutcomeFloor);
+        fields.Serialize(ref MeanRunUs);
+        fields.Serialize(ref Limiter.FullAt);
         Successes.SerializeFields(ref fields);
         Openings.SerializeFields(ref fields);
-        fields.Pass(ref NextIdleRecordMs);
-        fields.Pass(ref LastRecordedSession);
-        fields.Pass(ref Sessions);
-        fields.Pass(ref Schedules);
-        fields.Pass(ref FollowUps);
-        fields.Pass(ref BlockedKeys);
-        fields.Pass(ref KeptMs);
-        fields.Pass(ref FirstPassed);
+        fields.Serialize(ref NextIdleRecordMs);
+        fields.Serialize(ref LastRecordedSession);
+        fields.Serialize(ref Sessions);
+        fields.Serialize(ref Schedules);
+        fields.Serialize(ref FollowUps);
+        fields.Serialize(ref BlockedKeys);
+        fields.Serialize(ref KeptMs);
+        fields.Serialize(ref FirstSkipped);
         foreach (ref var band in Bands[..])
         {
             band.SerializeFields(ref fields);

@@ -5,7 +5,7 @@ namespace Sched.Engine;
 /// </summary>
 internal struct QueueSettings
 {
-    public long LeavesMs;
+    public long PurgeAtMs;
     public RunPolicy Defaults;
     public QueueLimits Limits;
     public RetentionPolicy History;
@@ -23,17 +23,17 @@ internal struct QueueSettings
     public static QueueSettings None => new() { Defaults = RunPolicy.Unset, Note = "" };
 
     // Do not reorder the initializers: their order defines the serialized format.
-    public readonly QueueSettings Pass(ref SnapshotFields fields) => new()
+    public readonly QueueSettings Serialize(ref SnapshotFields fields) => new()
     {
-        LeavesMs = fields.Pass(LeavesMs),
-        Defaults = Defaults.Pass(ref fields),
-        Limits = Limits.Pass(ref fields),
-        History = fields.Pass(History),
-        AgingMs = fields.Pass(AgingMs),
-        Ordering = fields.Pass(Ordering),
-        IsPaused = fields.Pass(IsPaused),
-        Note = fields.Pass(Note),
-        Declared = fields.Pass(Declared),
-        DeclaredBy = fields.Pass(DeclaredBy),
+        PurgeAtMs = fields.Serialize(PurgeAtMs),
+        Defaults = Defaults.Serialize(ref fields),
+        Limits = Limits.Serialize(ref fields),
+        History = fields.Serialize(History),
+        AgingMs = fields.Serialize(AgingMs),
+        Ordering = fields.Serialize(Ordering),
+        IsPaused = fields.Serialize(IsPaused),
+        Note = fields.Serialize(Note),
+        Declared = fields.Serialize(Declared),
+        DeclaredBy = fields.Serialize(DeclaredBy),
     };
 }

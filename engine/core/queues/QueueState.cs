@@ -28,12 +28,12 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
         set
         {
             _settings.Defaults = value;
-            Rules = value.Within(RunPolicy.Default);
+            EffectivePolicy = value.WithDefaults(RunPolicy.Default);
         }
     }
 
     /// <summary>The policy for runs that specify no options.</summary>
-    public RunPolicy Rules { get; private set; } = RunPolicy.Default;
+    public RunPolicy EffectivePolicy { get; private set; } = RunPolicy.Default;
 
     public ref QueueLimits Limits => ref _settings.Limits;
 
@@ -57,7 +57,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// For a deleted queue, when to check whether its history has expired; 0 if not deleted. Set to <see cref="Free"/>
     /// once the queue ID can be reused.
     /// </summary>
-    public ref long LeavesMs => ref _settings.LeavesMs;
+    public ref long PurgeAtMs => ref _settings.PurgeAtMs;
 
     public const long Free = -1;
 
@@ -71,7 +71,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// Read-only access to the queue's row. Prefer it for reads, because the writable properties trigger copy-on-write
     /// while a snapshot is in progress.
     /// </summary>
-    public ref readonly QueueRow Look => ref rows.Peek((int)Number - 1);
+    public ref readonly QueueRow ReadOnlyRow => ref rows.Peek((int)Number - 1);
 
     // The number of runs in each state. Expired is a cumulative total; the others are current counts.
     public ref long Scheduled => ref Row.Scheduled;
@@ -96,7 +96,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// <summary>The number of live runs whose last attempt failed.</summary>
     public ref long LiveFailed => ref Row.LiveFailed;
 
-    public ref RateLimiter Gate => ref Row.Gate;
+    public ref RateLimiter Limiter => ref Row.Limiter;
 
     /// <summary>Sessions that recently completed a run from this queue successfully.</summary>
     public ref SessionActivity Successes => ref Row.Successes;
@@ -116,7 +116,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// <summary>
     /// Finished runs or old schedule revisions may refer to the queue until this time, on the steady clock.
     /// </summary>
-    public long KeptMs => Look.KeptMs;
+    public long KeptMs => ReadOnlyRow.KeptMs;
 
     public void KeepUntil(long ms) => Row.KeptMs = Math.Max(Row.KeptMs, ms);
 
@@ -126,11 +126,11 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// Rate-limits records of sessions that never held a lease: the earliest steady clock time at which the next one
     /// may be stored.
     /// </param>
-    public void NoteSessionRecord(uint session, long nextIdleRecordMs) =>
+    public void SetLastRecordedSession(uint session, long nextIdleRecordMs) =>
         (Row.LastRecordedSession, Row.NextIdleRecordMs) = (session, nextIdleRecordMs);
 
     /// <summary>The head of the linked list of skipped-run subqueues; 0 or less if the list is empty.</summary>
-    public ref int FirstPassed => ref Row.FirstPassed;
+    public ref int FirstSkipped => ref Row.FirstSkipped;
 
     /// <summary>The time when the queue's rate limit allows the next lease; 0 if the queue is not throttled.</summary>
     public ref long ThrottledUntilMs => ref Row.ThrottledUntilMs;
@@ -140,7 +140,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     {
         get
         {
-            ref readonly var row = ref Look;
+            ref readonly var row = ref ReadOnlyRow;
             if (IsPaused || row.ThrottledUntilMs > 0)
             {
                 return 0;
@@ -168,19 +168,19 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// <see cref="Engine.Limits.TurnMs"/> of run time.
     /// </summary>
     public int RunsPerTurn => (int)Math.Clamp(
-        Engine.Limits.TurnMs * 1_000L / Math.Max(1, Look.MeanRunUs), 1, Engine.Limits.Quantum);
+        Engine.Limits.TurnMs * 1_000L / Math.Max(1, ReadOnlyRow.MeanRunUs), 1, Engine.Limits.Quantum);
 
     public ref PriorityBand this[int priority] => ref Row.Bands[priority];
 
     // Queue IDs are 1-based and slots are 0-based. Rows are never removed, so the mapping is fixed.
     private ref QueueRow Row => ref rows[(int)Number - 1];
 
-    public ref PriorityBand BandOf(int priority, PagedTable<SubqueueRow> lines)
+    public ref PriorityBand BandOf(int priority, PagedTable<SubqueueRow> subqueues)
     {
         ref var band = ref this[priority];
-        if (!band.IsMade)
+        if (!band.IsCreated)
         {
-            band = new PriorityBand(lines, priority);
+            band = new PriorityBand(subqueues, priority);
         }
 
         return ref band;
@@ -245,7 +245,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// <summary>
     /// Adds the duration of successful runs to the queue's moving average, in which recent samples weigh more.
     /// </summary>
-    public void NoteRunTime(long us, int runs)
+    public void RecordRunTime(long us, int runs)
     {
         ref var row = ref Row;
         for (; runs > 0 && row.MeanRunUs != us; runs--)
@@ -258,22 +258,22 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
     /// Frees all tickets of a queue that has no ready runs. Any tickets still in such a queue are stale, left behind by
     /// runs that finished or moved.
     /// </summary>
-    public void DropTickets(PagedTable<SubqueueRow> lines, ChunkPool pool)
+    public void DropTickets(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
     {
         Invariant.Holds(Ready == 0);
         Invariant.Holds(Throttled == 0);
         foreach (ref var band in Row.Bands[..])
         {
-            if (band.IsMade)
+            if (band.IsCreated)
             {
-                band.Clear(lines, pool);
+                band.Clear(subqueues, pool);
             }
         }
     }
 
-    public QueueView Show()
+    public QueueView ToView()
     {
-        ref readonly var row = ref Look;
+        ref readonly var row = ref ReadOnlyRow;
         return new QueueView(
             Number, Namespace, Name, row.Scheduled, row.Ready, row.Leased, Defaults)
         {
@@ -295,7 +295,7 @@ internal sealed class QueueState(uint number, uint namespaceNumber, string name,
             BlockedKeys = row.BlockedKeys,
             IsPaused = IsPaused,
             Note = Note,
-            IsDeleted = LeavesMs != 0,
+            IsDeleted = PurgeAtMs != 0,
             Schedules = row.Schedules,
             FollowUps = row.FollowUps,
             Sessions = row.Sessions,

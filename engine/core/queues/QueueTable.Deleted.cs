@@ -5,15 +5,15 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class QueueTable
 {
-    private const int ForgottenPerCommand = 1_000;
+    private const int PurgedPerCommand = 1_000;
 
-    private readonly SortedSet<(long AtMs, uint Queue)> _leaving = [];
+    private readonly SortedSet<(long AtMs, uint Queue)> _pendingPurge = [];
     private readonly SortedSet<uint> _free = [];
 
     /// <summary>Deletes a queue without live runs, schedules and sessions.</summary>
     public void Delete(QueueState queue)
     {
-        Invariant.Holds(queue.LeavesMs == 0);
+        Invariant.Holds(queue.PurgeAtMs == 0);
         Invariant.Holds(queue.Scheduled + queue.Ready + queue.Leased == 0);
         Invariant.Holds(queue.Schedules + queue.FollowUps == 0);
         Invariant.Holds(queue.Sessions == 0);
@@ -22,8 +22,8 @@ internal sealed partial class QueueTable
 
         // Keep the deleted queue long enough for the rate limiter state of the queue and its keys to expire.
         queue.KeepUntil(entry.SteadyMs + Limits.HistoryKeptMsMin);
-        queue.LeavesMs = queue.KeptMs;
-        PlaceDeleted(queue);
+        queue.PurgeAtMs = queue.KeptMs;
+        RegisterDeleted(queue);
     }
 
     public void DeleteNamespace(NamespaceState space)
@@ -56,40 +56,42 @@ internal sealed partial class QueueTable
     /// <summary>Lists the deleted queues of a namespace whose history is still retained.</summary>
     public IEnumerable<uint> DeletedOf(NamespaceState space) => space.KeptQueues == 0
         ? []
-        : _leaving.Select(static each => each.Queue).Where(queue => this[queue].Namespace == space.Number);
+        : _pendingPurge.Select(static each => each.Queue).Where(queue => this[queue].Namespace == space.Number);
 
     /// <summary>Frees the IDs of deleted queues whose history has expired, up to a fixed number per call.</summary>
-    public void ForgetDeleted()
+    public void PurgeDeleted()
     {
-        for (var i = 0; i < ForgottenPerCommand && _leaving.Count > 0 && _leaving.Min.AtMs <= entry.SteadyMs; i++)
+        for (var i = 0;
+            i < PurgedPerCommand && _pendingPurge.Count > 0 && _pendingPurge.Min.AtMs <= entry.SteadyMs;
+            i++)
         {
-            var queue = this[_leaving.Min.Queue];
-            _leaving.Remove(_leaving.Min);
+            var queue = this[_pendingPurge.Min.Queue];
+            _pendingPurge.Remove(_pendingPurge.Min);
             SpaceOf(queue.Number).KeptQueues--;
 
             // The queue may still be needed: a late ack may have replaced an outcome and left a follow-up pending, or
             // expired payloads may not be purged yet.
             var isKept = queue.KeptMs > entry.SteadyMs || queue.DeadRuns is { Count: > 0 } || queue.FollowUps > 0;
-            queue.LeavesMs = isKept
+            queue.PurgeAtMs = isKept
                 ? Math.Max(queue.KeptMs, entry.SteadyMs + Limits.HistoryKeptMsMin)
                 : QueueState.Free;
-            PlaceDeleted(queue);
+            RegisterDeleted(queue);
             if (!isKept)
             {
-                _ofQueues.Forget(queue.Number);
+                _queueStats.Forget(queue.Number);
             }
         }
     }
 
-    private void PlaceDeleted(QueueState queue)
+    private void RegisterDeleted(QueueState queue)
     {
-        if (queue.LeavesMs == QueueState.Free)
+        if (queue.PurgeAtMs == QueueState.Free)
         {
             _free.Add(queue.Number);
             return;
         }
 
-        _leaving.Add((queue.LeavesMs, queue.Number));
+        _pendingPurge.Add((queue.PurgeAtMs, queue.Number));
         SpaceOf(queue.Number).KeptQueues++;
     }
 }

@@ -5,29 +5,29 @@ internal sealed partial class QueueTable : ISnapshotPart
 {
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.PassAll(_namespaces, new NamespaceState(0, ""), PassNamespace, Place);
-        fields.PassLater(
+        fields.SerializeList(_namespaces, new NamespaceState(0, ""), SerializeNamespace, Register);
+        fields.SerializeDeferred(
             _queues.Select(static queue => (queue, queue.Settings)),
             (new QueueState(0, 0, "", _rows), QueueSettings.None),
-            PassQueue,
-            Place);
-        _longestHistoryHours = fields.Pass(_longestHistoryHours);
-        fields.Pass(_rows);
-        fields.PassAll([.. AllDeadRuns()], (0U, new DeadRuns(pool, 0)), PassDeadRuns);
+            SerializeQueue,
+            Register);
+        _longestHistoryHours = fields.Serialize(_longestHistoryHours);
+        fields.Serialize(_rows);
+        fields.SerializeList([.. AllDeadRuns()], (0U, new DeadRuns(pool, 0)), SerializeDeadRuns);
         _dueCounts.SerializeFields(ref fields);
-        _ofQueues.SerializeFields(ref fields);
-        _ofNamespaces.SerializeFields(ref fields);
+        _queueStats.SerializeFields(ref fields);
+        _namespaceStats.SerializeFields(ref fields);
     }
 
-    private NamespaceState PassNamespace(ref SnapshotFields fields, NamespaceState space)
+    private NamespaceState SerializeNamespace(ref SnapshotFields fields, NamespaceState space)
     {
-        var name = fields.Pass(space.Name);
+        var name = fields.Serialize(space.Name);
         space = fields.IsReading ? new NamespaceState((uint)_namespaces.Count + 1, name) : space;
         space.SerializeFields(ref fields);
         return space;
     }
 
-    private void Place(NamespaceState space)
+    private void Register(NamespaceState space)
     {
         _namespaces.Add(space);
         if (!space.IsDeleted)
@@ -36,16 +36,17 @@ internal sealed partial class QueueTable : ISnapshotPart
         }
     }
 
-    private (QueueState, QueueSettings) PassQueue(
+    private (QueueState, QueueSettings) SerializeQueue(
         ref SnapshotFields fields, (QueueState Queue, QueueSettings Settings) item) => (
         new QueueState(
-            fields.Pass(item.Queue.Number), fields.Pass(item.Queue.Namespace), fields.Pass(item.Queue.Name), _rows),
-        item.Settings.Pass(ref fields));
+            fields.Serialize(item.Queue.Number), fields.Serialize(item.Queue.Namespace),
+            fields.Serialize(item.Queue.Name), _rows),
+        item.Settings.Serialize(ref fields));
 
-    private void Place((QueueState Queue, QueueSettings Settings) read)
+    private void Register((QueueState Queue, QueueSettings Settings) read)
     {
         read.Queue.Settings = read.Settings;
-        Place(read.Queue);
+        Register(read.Queue);
     }
 
     private IEnumerable<(uint Queue, DeadRuns Runs)> AllDeadRuns() =>
@@ -54,9 +55,9 @@ internal sealed partial class QueueTable : ISnapshotPart
         from dead in queue.DeadRuns!
         select (queue.Number, dead);
 
-    private (uint Queue, DeadRuns Runs) PassDeadRuns(ref SnapshotFields fields, (uint Queue, DeadRuns Runs) dead)
+    private (uint Queue, DeadRuns Runs) SerializeDeadRuns(ref SnapshotFields fields, (uint Queue, DeadRuns Runs) dead)
     {
-        var (queue, hours) = (fields.Pass(dead.Queue), fields.Pass(dead.Runs.Hours));
+        var (queue, hours) = (fields.Serialize(dead.Queue), fields.Serialize(dead.Runs.Hours));
         var runs = fields.IsReading && !fields.IsCheck ? this[queue].DeadRunsOf(hours, pool) : dead.Runs;
         runs.SerializeFields(ref fields);
         return (queue, runs);

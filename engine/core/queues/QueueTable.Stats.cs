@@ -3,18 +3,18 @@ namespace Sched.Engine;
 /// <summary>Collects stats for each queue and its namespace.</summary>
 internal sealed partial class QueueTable
 {
-    private readonly StatsTable _ofQueues = new(entry, reads, PeriodOwner.Queue);
-    private readonly StatsTable _ofNamespaces = new(entry, reads, PeriodOwner.Namespace);
+    private readonly StatsTable _queueStats = new(entry, reads, PeriodOwner.Queue);
+    private readonly StatsTable _namespaceStats = new(entry, reads, PeriodOwner.Namespace);
 
-    public long StatsBytes => _ofQueues.Bytes + _ofNamespaces.Bytes;
+    public long StatsBytes => _queueStats.Bytes + _namespaceStats.Bytes;
 
-    public StatsTable StatsOf(PeriodOwner kind) => kind == PeriodOwner.Queue ? _ofQueues : _ofNamespaces;
+    public StatsTable StatsOf(PeriodOwner kind) => kind == PeriodOwner.Queue ? _queueStats : _namespaceStats;
 
     /// <summary>Records stats for a group of newly leased runs.</summary>
-    public void NoteStarts(QueueState queue, List<LeasedRun> started)
+    public void RecordStarts(QueueState queue, List<LeasedRun> started)
     {
-        ref var stats = ref _ofQueues[queue.Number].Now;
-        ref var sum = ref _ofNamespaces[queue.Namespace].Now;
+        ref var stats = ref _queueStats[queue.Number].Now;
+        ref var sum = ref _namespaceStats[queue.Namespace].Now;
         stats.Work.Started += started.Count;
         sum.Work.Started += started.Count;
         for (var i = 0; i < started.Count;)
@@ -35,21 +35,21 @@ internal sealed partial class QueueTable
     }
 
     /// <summary>Records a successful handler's duration.</summary>
-    public void NoteRunTime(QueueState queue, long us, int runs = 1)
+    public void RecordRunTime(QueueState queue, long us, int runs = 1)
     {
-        queue.NoteRunTime(us, runs);
-        _ofQueues[queue.Number].Now.RunTimes.Add(us / 1_000, us, runs);
-        _ofNamespaces[queue.Namespace].Now.RunTimes.Add(us / 1_000, us, runs);
+        queue.RecordRunTime(us, runs);
+        _queueStats[queue.Number].Now.RunTimes.Add(us / 1_000, us, runs);
+        _namespaceStats[queue.Namespace].Now.RunTimes.Add(us / 1_000, us, runs);
     }
 
-    public void NoteFailure(QueueState queue, long run)
+    public void RecordFailure(QueueState queue, long run)
     {
         queue.ConsecutiveFailures++;
         queue.LastFailed = run;
         CountWork(queue, new WorkCounts { Failed = 1 });
     }
 
-    public void NoteSuccess(QueueState queue, int runs = 1)
+    public void RecordSuccess(QueueState queue, int runs = 1)
     {
         if (queue.ConsecutiveFailures >= QueueView.FailuresMin)
         {
@@ -57,23 +57,23 @@ internal sealed partial class QueueTable
         }
 
         (queue.ConsecutiveFailures, queue.LastFailed) = (0, 0);
-        ref var stats = ref _ofQueues[queue.Number];
-        ref var sum = ref _ofNamespaces[queue.Namespace];
+        ref var stats = ref _queueStats[queue.Number];
+        ref var sum = ref _namespaceStats[queue.Namespace];
         stats.Now.Work.Succeeded += runs;
         sum.Now.Work.Succeeded += runs;
         stats.SucceededMs = sum.SucceededMs = entry.ClockMs;
     }
 
     /// <summary>Records that a live run has finished.</summary>
-    public void NoteEnd(QueueState queue, long run, RunState state)
+    public void RecordOutcome(QueueState queue, long run, RunState state)
     {
         if (state == RunState.Succeeded)
         {
-            NoteSuccess(queue);
+            RecordSuccess(queue);
         }
         else if (state is RunState.Dead or RunState.Unknown)
         {
-            NoteFailure(queue, run);
+            RecordFailure(queue, run);
             CountWork(queue, new WorkCounts { Dead = 1 });
         }
         else if (state == RunState.Expired)
@@ -84,7 +84,7 @@ internal sealed partial class QueueTable
 
     private void CountWork(QueueState queue, in WorkCounts work)
     {
-        _ofQueues[queue.Number].Now.Work.Add(in work);
-        _ofNamespaces[queue.Namespace].Now.Work.Add(in work);
+        _queueStats[queue.Number].Now.Work.Add(in work);
+        _namespaceStats[queue.Namespace].Now.Work.Add(in work);
     }
 }

@@ -53,7 +53,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
         else
         {
             _namespaces[free] = space;
-            _ofNamespaces.Forget(space.Number);
+            _namespaceStats.Forget(space.Number);
         }
 
         _namespaceNumbers.Add(name, space.Number);
@@ -69,7 +69,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
         // key gets one run per round.
         _rows[(int)number - 1] = new QueueRow { MeanRunUs = Limits.TurnMs * 1_000 };
         var queue = new QueueState(number, space.Number, name, _rows);
-        Place(queue);
+        Register(queue);
         return queue;
     }
 
@@ -94,7 +94,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
     /// <summary>Checks whether the limits allow another queue in the namespace.</summary>
     public ResultCode CapacityFor(NamespaceState space)
     {
-        ForgetDeleted();
+        PurgeDeleted();
         return Count >= Limits.QueuesMax && _free.Count == 0 ? ResultCode.TooManyQueues
             : space.HasCapacityForQueue ? ResultCode.Done
             : ResultCode.QueueQuota;
@@ -107,10 +107,11 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
 
     public RunPolicy PolicyOf(long seq, uint queue, bool isPlain)
     {
-        var rules = this[queue].Rules;
-        return !isPlain && runs.TryGetSide(seq, out var side) && runs.Sides.Peek(side).Terms.Policy >= 0
-            ? runs.Policies[runs.Sides.Peek(side).Terms.Policy].Policy.Within(rules)
-            : rules;
+        var queuePolicy = this[queue].EffectivePolicy;
+        return !isPlain && runs.TryGetOptionSlot(seq, out var optionSlot)
+            && runs.OptionRows.Peek(optionSlot).Options.Policy >= 0
+            ? runs.Policies[runs.OptionRows.Peek(optionSlot).Options.Policy].Policy.WithDefaults(queuePolicy)
+            : queuePolicy;
     }
 
     /// <summary>Adjusts the count of runs waiting for a due time; negative to subtract.</summary>
@@ -132,7 +133,7 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
     public long CountDueThrough(long minute) => _dueCounts.CountThrough(minute);
 
     /// <summary>Whether a retained run might still refer to a session that closed at the given time.</summary>
-    public bool MayNameSession(long closedMs) =>
+    public bool MayReferToSession(long closedMs) =>
         entry.SteadyMs - closedMs < LongestHistoryMs + Limits.EndedSessionsKeptMs;
 
     public void SetHistory(QueueState queue, in RetentionPolicy history)
@@ -145,12 +146,12 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
     public void Dispose()
     {
         _rows.Dispose();
-        _ofQueues.Dispose();
-        _ofNamespaces.Dispose();
+        _queueStats.Dispose();
+        _namespaceStats.Dispose();
         Versions.Dispose();
     }
 
-    private void Place(QueueState queue)
+    private void Register(QueueState queue)
     {
         Invariant.Holds(queue.Number is > 0 and <= Ticket.QueueMax);
         if (queue.Number > Count)
@@ -162,13 +163,13 @@ internal sealed partial class QueueTable(ApplyContext entry, EntryReads reads, C
             _queues[(int)queue.Number - 1] = queue;
         }
 
-        if (queue.LeavesMs == 0)
+        if (queue.PurgeAtMs == 0)
         {
             Namespace(queue.Namespace).Queues.Add(queue.Name, queue.Number);
         }
         else
         {
-            PlaceDeleted(queue);
+            RegisterDeleted(queue);
         }
     }
 }

@@ -7,34 +7,34 @@ namespace Sched.Engine;
 internal struct SessionActivity
 {
     // How long activity counts as recent. Times are on the steady clock.
-    private const long CountsMs = 60_000;
+    private const long RecentMs = 60_000;
 
     private uint _session;
-    private long _countsUntilMs;
-    private long _othersCountUntilMs;
+    private long _recentUntilMs;
+    private long _othersRecentUntilMs;
 
     /// <summary>The most recently active session; 0 for none.</summary>
     public readonly uint Latest => _session;
 
-    public void Note(uint session, long nowMs)
+    public void Record(uint session, long nowMs)
     {
         if (_session != session)
         {
-            (_session, _othersCountUntilMs) = (session, _countsUntilMs);
+            (_session, _othersRecentUntilMs) = (session, _recentUntilMs);
         }
 
-        _countsUntilMs = nowMs + CountsMs;
+        _recentUntilMs = nowMs + RecentMs;
     }
 
     /// <summary>Whether a different session was active within the last minute.</summary>
-    public readonly bool HasAnother(uint session, long nowMs) =>
-        nowMs < (_session == session ? _othersCountUntilMs : _countsUntilMs);
+    public readonly bool HasOtherSession(uint session, long nowMs) =>
+        nowMs < (_session == session ? _othersRecentUntilMs : _recentUntilMs);
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref _session);
-        fields.Pass(ref _countsUntilMs);
-        fields.Pass(ref _othersCountUntilMs);
+        fields.Serialize(ref _session);
+        fields.Serialize(ref _recentUntilMs);
+        fields.Serialize(ref _othersRecentUntilMs);
     }
 }

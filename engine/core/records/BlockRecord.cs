@@ -51,10 +51,10 @@ public readonly record struct BlockRecord
         Seq = FirstSeq + i,
         Namespace = Namespace,
         Queue = Queue,
-        DueMs = DueMs + Jobs.LaterAt(i),
-        DueIsDelay = Jobs.DueIsDelay && Jobs.DueMs + Jobs.LaterAt(i) > 0,
+        DueMs = DueMs + Jobs.DueOffsetAt(i),
+        DueIsDelay = Jobs.DueIsDelay && Jobs.DueMs + Jobs.DueOffsetAt(i) > 0,
         SubmittedMs = SubmittedMs,
         ContentHash = Jobs.HashAt(i),
-        Spec = Jobs.Spec with { BodyBytesLeft = Jobs.BodyBytesAt(i) - Jobs.Spec.Body.Length },
+        Spec = Jobs.Spec with { ExternalBodyBytes = Jobs.BodyBytesAt(i) - Jobs.Spec.Body.Length },
     };
 }

@@ -42,11 +42,11 @@ internal sealed class EntryReads(IJobStore store)
         _blocks.Clear();
     }
 
-    public void WantName(NameKey key) => _nameKeys.Add(key);
+    public void RequestName(NameKey key) => _nameKeys.Add(key);
 
-    public void WantRun(long seq) => _seqs.Add(seq);
+    public void RequestRun(long seq) => _seqs.Add(seq);
 
-    public void WantAttempt(FencingToken token) => _tokens.Add(token);
+    public void RequestAttempt(FencingToken token) => _tokens.Add(token);
 
     /// <summary>
     /// Reads all records requested so far. Name records are read first, because they point to the jobs and outcomes to
@@ -103,15 +103,16 @@ internal sealed class EntryReads(IJobStore store)
 
     public bool TryGetOutcome(long seq, out OutcomeRecord outcome)
     {
-        NoteSuccesses();
+        CacheSuccesses();
         return _outcomes.TryGet((UInt128)(ulong)seq, out outcome) && outcome.Seq != 0;
     }
 
     /// <summary>Whether the job was requested from the store and not found.</summary>
-    public bool LacksJob(long seq) => !TryGetJob(seq, out _) && _jobs.TryGet((UInt128)(ulong)seq, out _);
+    public bool IsJobMissing(long seq) => !TryGetJob(seq, out _) && _jobs.TryGet((UInt128)(ulong)seq, out _);
 
     /// <summary>Whether the outcome was requested from the store and not found.</summary>
-    public bool LacksOutcome(long seq) => !TryGetOutcome(seq, out _) && _outcomes.TryGet((UInt128)(ulong)seq, out _);
+    public bool IsOutcomeMissing(long seq) =>
+        !TryGetOutcome(seq, out _) && _outcomes.TryGet((UInt128)(ulong)seq, out _);
 
     public bool TryGetAttempt(FencingToken token, out AttemptRecord attempt) =>
         _attempts.TryGet((UInt128)(ulong)token.Value, out attempt) && attempt.Seq != 0;
@@ -154,12 +155,12 @@ internal sealed class EntryReads(IJobStore store)
 
     public void Put(in OutcomeRecord outcome)
     {
-        NoteSuccesses();
+        CacheSuccesses();
         store.Put(in outcome);
         _outcomes.Set((UInt128)(ulong)outcome.Seq, in outcome);
     }
 
-    private void NoteSuccesses()
+    private void CacheSuccesses()
     {
         foreach (ref readonly var successes in CollectionsMarshal.AsSpan(_successes))
         {
@@ -175,7 +176,7 @@ internal sealed class EntryReads(IJobStore store)
 
     private void FetchNames()
     {
-        var found = Fit(ref _nameBuffer, _nameKeys.Count);
+        var found = EnsureBuffer(ref _nameBuffer, _nameKeys.Count);
         store.ReadNames(CollectionsMarshal.AsSpan(_nameKeys), found);
         for (var i = 0; i < found.Length; i++)
         {
@@ -194,10 +195,10 @@ internal sealed class EntryReads(IJobStore store)
         // Deduplicate first: a request may list the same job a thousand times, and its record can be large.
         _seqs.Sort();
         var seqs = CollectionsMarshal.AsSpan(_seqs);
-        seqs = seqs[..DistinctIn(seqs)];
-        var jobs = Fit(ref _jobBuffer, seqs.Length);
+        seqs = seqs[..Deduplicate(seqs)];
+        var jobs = EnsureBuffer(ref _jobBuffer, seqs.Length);
         store.ReadJobs(seqs, jobs);
-        var outcomes = Fit(ref _outcomeBuffer, seqs.Length);
+        var outcomes = EnsureBuffer(ref _outcomeBuffer, seqs.Length);
         store.ReadOutcomes(seqs, outcomes);
         for (var i = 0; i < seqs.Length; i++)
         {
@@ -212,7 +213,7 @@ internal sealed class EntryReads(IJobStore store)
     private void FetchAttempts()
     {
         var tokens = CollectionsMarshal.AsSpan(_tokens);
-        var attempts = Fit(ref _attemptBuffer, tokens.Length);
+        var attempts = EnsureBuffer(ref _attemptBuffer, tokens.Length);
         store.ReadAttempts(tokens, attempts);
         for (var i = 0; i < tokens.Length; i++)
         {
@@ -223,7 +224,7 @@ internal sealed class EntryReads(IJobStore store)
     }
 
     /// <summary>Deduplicates a sorted list in place. Returns the number of distinct values.</summary>
-    private static int DistinctIn(Span<long> sorted)
+    private static int Deduplicate(Span<long> sorted)
     {
         var count = 0;
         foreach (var number in sorted)
@@ -238,7 +239,7 @@ internal sealed class EntryReads(IJobStore store)
     }
 
     // Resizes the buffer if needed. The caller must clear it after use.
-    private static Span<TRecord> Fit<TRecord>(ref TRecord[] buffer, int count)
+    private static Span<TRecord> EnsureBuffer<TRecord>(ref TRecord[] buffer, int count)
     {
         if (buffer.Length < count || (buffer.Length > KeptSize && buffer.Length / 16 > count))
         {

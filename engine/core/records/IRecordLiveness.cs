@@ -10,7 +10,7 @@ public interface IRecordLiveness
     bool[] AreNeeded(ReadOnlyMemory<long> runs);
 
     /// <summary>Whether each of these finished jobs is retained: see <see cref="HistoryQueries.Retains"/>.</summary>
-    bool[] AreSeen(ReadOnlyMemory<OutcomeRecord> ends);
+    bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends);
 
     /// <summary>
     /// For each outcome, whether its job was later deleted. Deletion writes a newer outcome that supersedes it.
@@ -18,11 +18,11 @@ public interface IRecordLiveness
     bool[] AreDeleted(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
 
     /// <summary>Whether a retained run may refer to this session.</summary>
-    bool IsSeen(in SessionRecord session);
+    bool IsRetained(in SessionRecord session);
 
     /// <summary>Whether this history page may contain a retained run.</summary>
-    bool IsSeen(in OutcomePage page);
+    bool IsRetained(in OutcomePage page);
 
     /// <summary>Whether this period's stats are still retained.</summary>
-    bool IsSeen(in PeriodRecord period);
+    bool IsRetained(in PeriodRecord period);
 }

@@ -15,7 +15,7 @@ internal sealed class ReadTable<TValue>
     private UInt128[] _keys = new UInt128[SizeMin];
     private TValue[] _values = new TValue[SizeMin];
     private bool[] _isTaken = new bool[SizeMin];
-    private int[] _places = new int[SizeMin];
+    private int[] _usedSlots = new int[SizeMin];
     private int _count;
 
     /// <summary>The table's capacity.</summary>
@@ -29,10 +29,10 @@ internal sealed class ReadTable<TValue>
             return;
         }
 
-        foreach (var place in _places.AsSpan(0, _count))
+        foreach (var slot in _usedSlots.AsSpan(0, _count))
         {
-            _values[place] = default!;
-            _isTaken[place] = false;
+            _values[slot] = default!;
+            _isTaken[slot] = false;
         }
 
         _count = 0;
@@ -40,7 +40,7 @@ internal sealed class ReadTable<TValue>
 
     public bool TryGet(UInt128 key, out TValue value)
     {
-        var i = Home(key);
+        var i = HomeSlot(key);
         while (_isTaken[i])
         {
             if (_keys[i] == key)
@@ -63,7 +63,7 @@ internal sealed class ReadTable<TValue>
             Grow();
         }
 
-        var i = Home(key);
+        var i = HomeSlot(key);
         while (_isTaken[i] && _keys[i] != key)
         {
             i = Next(i);
@@ -71,7 +71,7 @@ internal sealed class ReadTable<TValue>
 
         if (!_isTaken[i])
         {
-            _places[_count++] = i;
+            _usedSlots[_count++] = i;
         }
 
         _keys[i] = key;
@@ -82,11 +82,11 @@ internal sealed class ReadTable<TValue>
 
     private void Grow()
     {
-        var (keys, values, places, count) = (_keys, _values, _places, _count);
+        var (keys, values, usedSlots, count) = (_keys, _values, _usedSlots, _count);
         Allocate(Size * 2);
-        foreach (var place in places.AsSpan(0, count))
+        foreach (var slot in usedSlots.AsSpan(0, count))
         {
-            Set(keys[place], values[place]);
+            Set(keys[slot], values[slot]);
         }
     }
 
@@ -95,11 +95,11 @@ internal sealed class ReadTable<TValue>
         _keys = new UInt128[size];
         _values = new TValue[size];
         _isTaken = new bool[size];
-        _places = new int[size];
+        _usedSlots = new int[size];
         _count = 0;
     }
 
-    private int Home(UInt128 key) =>
+    private int HomeSlot(UInt128 key) =>
         (int)(HashMixer.Mix((ulong)key ^ HashMixer.Mix((ulong)(key >> 64))) & (ulong)(Size - 1));
 
     private int Next(int i) => (i + 1) & (Size - 1);

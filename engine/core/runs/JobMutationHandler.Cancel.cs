@@ -12,18 +12,18 @@ internal sealed partial class JobMutationHandler
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        var answers = new ItemResult[cancel.Jobs.Length];
-        for (var i = 0; i < answers.Length; i++)
+        var results = new ItemResult[cancel.Jobs.Length];
+        for (var i = 0; i < results.Length; i++)
         {
             // Cancelling a run that has opened a batch cancels the batch, which drops its follow-ups.
-            answers[i] = !lookup.TryFindById(space.Number, cancel.Jobs[i].Id.Span, out var seq)
+            results[i] = !lookup.TryFindById(space.Number, cancel.Jobs[i].Id.Span, out var seq)
                 ? new ItemResult(ResultCode.JobNotFound)
-                : IsProtected(seq) && history.Batches.OfRun(seq) is null
+                : IsProtected(seq) && history.Batches.FindByRun(seq) is null
                     ? new ItemResult(ResultCode.CommandRoleRequired)
                 : Cancel(seq, cancel.Force);
         }
 
-        return new Result(ResultCode.Done, answers, []);
+        return new Result(ResultCode.Done, results, []);
     }
 
     public Result Cancel(CancelByKey cancel)
@@ -33,19 +33,19 @@ internal sealed partial class JobMutationHandler
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        if (!CommandBounds.Hold(cancel))
+        if (!CommandBounds.IsValid(cancel))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
 
-        var version = queues.Versions.OfKey(space, cancel.Key.Span, cancel.Version, cancel.Owner);
+        var version = queues.Versions.StampForKey(space, cancel.Key.Span, cancel.Version, cancel.Owner);
         if (queues.Versions.IsSuperseded(in version))
         {
             return Result.Of(ResultCode.Superseded);
         }
 
         var isHeld = uniqueKeys.TryFindHolder(space.Number, cancel.Key.Span, out var holder, out var terms);
-        if (isHeld && !terms.YieldsTo(cancel.Owner))
+        if (isHeld && !terms.MayBeChangedBy(cancel.Owner))
         {
             return Result.Of(ResultCode.NotYourKey);
         }
@@ -71,49 +71,52 @@ internal sealed partial class JobMutationHandler
     public ItemResult Cancel(long seq, bool isForced)
     {
         // Cancelling a run also cancels the jobs that it added to its batch.
-        var batch = history.Batches.OfRun(seq);
-        var hasMore = batch is { Live: > 0 };
-        if (hasMore)
+        var batch = history.Batches.FindByRun(seq);
+        var hasLiveBatchJobs = batch is { Live: > 0 };
+        if (hasLiveBatchJobs)
         {
             history.Cancel(batch!, isForced);
         }
 
         if (!runs.Live[seq])
         {
-            if (history.TryFindEnd(seq, out var end) && !(hasMore && end.State == RunState.Succeeded))
+            if (history.TryFindOutcome(seq, out var outcome)
+                && !(hasLiveBatchJobs && outcome.State == RunState.Succeeded))
             {
-                return CancelEnded(in end);
+                return CancelFinished(in outcome);
             }
 
-            return hasMore && lookup.TryShowTaken(seq, out var run) ? run : new ItemResult(ResultCode.JobNotFound);
+            return hasLiveBatchJobs && lookup.TryGetReservedResult(seq, out var run)
+                ? run
+                : new ItemResult(ResultCode.JobNotFound);
         }
 
         if (!runs.TryGetSlot(seq, out var slot) || runs[slot].State != RunState.Leased)
         {
-            EndWaiting(seq, isDeleted: false);
+            CancelWaiting(seq, isDeleted: false);
         }
         else if (isForced)
         {
-            moves.CancelNow(slot);
+            transitions.CancelNow(slot);
         }
         else
         {
-            moves.AskToStop(slot);
+            transitions.RequestCancel(slot);
         }
 
-        return lookup.Show(seq);
+        return lookup.ResultOf(seq);
     }
 
     /// <summary>Cancels a waiting job that is replaced by a newer job with the same unique key.</summary>
-    public void Replace(long seq, long newer) => EndWaiting(seq, isDeleted: false, replacedBy: newer);
+    public void Replace(long seq, long newer) => CancelWaiting(seq, isDeleted: false, replacedBy: newer);
 
     // Cancels the holder of a unique key and the caller's leased jobs that the key would otherwise revert to.
     private ItemResult[] CancelWithPredecessors(long holder, long owner)
     {
         List<long> seqs = [holder];
-        for (var seq = holder; runs.Successions.TryFindOlder(seq, out var takeover); seq = takeover.Older)
+        for (var seq = holder; runs.KeyTakeovers.TryFindOlder(seq, out var takeover); seq = takeover.Older)
         {
-            if (takeover.Terms.YieldsTo(owner) && !IsProtected(takeover.Older))
+            if (takeover.Terms.MayBeChangedBy(owner) && !IsProtected(takeover.Older))
             {
                 seqs.Add(takeover.Older);
             }
@@ -122,36 +125,36 @@ internal sealed partial class JobMutationHandler
         return [.. seqs.Select(seq => Cancel(seq, isForced: false))];
     }
 
-    private void EndWaiting(long seq, bool isDeleted, long replacedBy = 0)
+    private void CancelWaiting(long seq, bool isDeleted, long replacedBy = 0)
     {
         if (runs.TryGetSlot(seq, out var slot))
         {
-            moves.Finish(slot, RunState.Cancelled, default, isDeleted: isDeleted, replacedBy: replacedBy);
+            transitions.Finish(slot, RunState.Cancelled, default, isDeleted: isDeleted, replacedBy: replacedBy);
             return;
         }
 
         var job = lookup.JobOf(seq);
-        var state = lookup.Look(in job).State;
+        var state = lookup.ViewOf(in job).State;
         if (state == RunState.Scheduled)
         {
             runs.Wheel.Withdraw(job.Ticket);
         }
 
-        moves.FinishWithoutRow(job.Ticket, state, RunState.Cancelled, isDeleted, replacedBy);
+        transitions.FinishWithoutRow(job.Ticket, state, RunState.Cancelled, isDeleted, replacedBy);
     }
 
-    private ItemResult CancelEnded(in OutcomeRecord end)
+    private ItemResult CancelFinished(in OutcomeRecord outcome)
     {
-        if (end.State is RunState.Succeeded or RunState.Expired)
+        if (outcome.State is RunState.Succeeded or RunState.Expired)
         {
-            return new ItemResult(ResultCode.AlreadyFinished, end.Seq, end.State, end.Token);
+            return new ItemResult(ResultCode.AlreadyFinished, outcome.Seq, outcome.State, outcome.Token);
         }
 
-        if (end.State != RunState.Cancelled)
+        if (outcome.State != RunState.Cancelled)
         {
-            moves.ReplaceEnd(in end, RunState.Cancelled);
+            transitions.ReplaceOutcome(in outcome, RunState.Cancelled);
         }
 
-        return new ItemResult(ResultCode.Done, end.Seq, RunState.Cancelled, end.Token);
+        return new ItemResult(ResultCode.Done, outcome.Seq, RunState.Cancelled, outcome.Token);
     }
 }

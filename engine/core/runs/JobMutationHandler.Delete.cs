@@ -6,15 +6,15 @@ namespace Sched.Engine;
 /// </summary>
 internal sealed partial class JobMutationHandler
 {
-    public Result Delete(DeleteJobs delete) => ChangeAll(delete.Namespace, delete.Jobs, (_, seq) => Delete(seq));
+    public Result Delete(DeleteJobs delete) => MutateAll(delete.Namespace, delete.Jobs, (_, seq) => Delete(seq));
 
     public ResultCode Delete(long seq)
     {
         if (!runs.Live[seq])
         {
-            var isEnded = history.TryFindEnd(seq, out var end);
-            Invariant.Holds(isEnded);
-            DeleteEnded(in end);
+            var isFinished = history.TryFindOutcome(seq, out var outcome);
+            Invariant.Holds(isFinished);
+            DeleteFinished(in outcome);
             return ResultCode.Done;
         }
 
@@ -23,19 +23,19 @@ internal sealed partial class JobMutationHandler
             return ResultCode.InvalidState;
         }
 
-        EndWaiting(seq, isDeleted: true);
+        CancelWaiting(seq, isDeleted: true);
         return ResultCode.Done;
     }
 
-    private void DeleteEnded(in OutcomeRecord end)
+    private void DeleteFinished(in OutcomeRecord outcome)
     {
-        if (end.State is RunState.Dead or RunState.Unknown)
+        if (outcome.State is RunState.Dead or RunState.Unknown)
         {
-            moves.ReplaceEnd(end with { IsDeleted = true, Detail = default }, RunState.Cancelled);
+            transitions.ReplaceOutcome(outcome with { IsDeleted = true, Detail = default }, RunState.Cancelled);
         }
         else
         {
-            history.Delete(in end);
+            history.Delete(in outcome);
         }
     }
 }

@@ -8,12 +8,12 @@ internal sealed partial class JobMutationHandler(
     RunTable runs,
     QueueTable queues,
     RunHistory history,
-    RunTransitions moves,
+    RunTransitions transitions,
     RunLookup lookup,
     UniqueKeys uniqueKeys,
     ScheduleRuns scheduleRuns)
 {
-    public Result Requeue(RequeueJobs requeue) => ChangeAll(
+    public Result Requeue(RequeueJobs requeue) => MutateAll(
         requeue.Namespace, requeue.Jobs, (_, seq) => Requeue(seq, entry.RequestMs, requeue.AllowDuplicateRun));
 
     public Result Reschedule(RescheduleJobs change)
@@ -21,44 +21,44 @@ internal sealed partial class JobMutationHandler(
         var dueMs = Math.Max(entry.DueOf(change.DueMs, change.DueIsDelay), entry.RequestMs);
         return dueMs > Limits.DueMsMax
             ? Result.Of(ResultCode.DueOutOfRange)
-            : ChangeAll(change.Namespace, change.Jobs, (_, seq) => Reschedule(seq, dueMs, change));
+            : MutateAll(change.Namespace, change.Jobs, (_, seq) => Reschedule(seq, dueMs, change));
     }
 
-    public Result Move(MoveJobs move) => ChangeAll(
+    public Result Move(MoveJobs move) => MutateAll(
         move.Namespace, move.Jobs, (space, seq) => Move(seq, space, move.Queue));
 
-    private Result ChangeAll(string spaceName, JobRef[] jobs, Func<NamespaceState, long, ResultCode> change)
+    private Result MutateAll(string spaceName, JobRef[] jobs, Func<NamespaceState, long, ResultCode> change)
     {
         if (!queues.TryFindNamespace(spaceName, out var space))
         {
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        var answers = new ItemResult[jobs.Length];
-        for (var i = 0; i < answers.Length; i++)
+        var results = new ItemResult[jobs.Length];
+        for (var i = 0; i < results.Length; i++)
         {
-            if (lookup.TryFindById(space.Number, jobs[i].Id.Span, out var seq) && lookup.TryShow(seq, out _))
+            if (lookup.TryFindById(space.Number, jobs[i].Id.Span, out var seq) && lookup.TryGetResult(seq, out _))
             {
                 var code = IsProtected(seq) ? ResultCode.CommandRoleRequired : change(space, seq);
-                answers[i] = lookup.Show(seq) with { Code = code };
+                results[i] = lookup.ResultOf(seq) with { Code = code };
             }
             else
             {
-                answers[i] = new ItemResult(ResultCode.JobNotFound);
+                results[i] = new ItemResult(ResultCode.JobNotFound);
             }
         }
 
-        return new Result(ResultCode.Done, answers, []);
+        return new Result(ResultCode.Done, results, []);
     }
 
     /// <summary>
     /// Requeues a dead or retrying job with its attempts reset. A waiting job that has not failed is unchanged.
     /// </summary>
-    public ResultCode Requeue(long seq, long dueMs, bool acceptsDoubleRun)
+    public ResultCode Requeue(long seq, long dueMs, bool allowDuplicateRun)
     {
         if (!runs.Live[seq])
         {
-            return Requeue(seq, dueMs, isDelay: true, acceptsDoubleRun);
+            return Requeue(seq, dueMs, isDelay: true, allowDuplicateRun);
         }
 
         if (IsLeased(seq))
@@ -68,12 +68,12 @@ internal sealed partial class JobMutationHandler(
 
         if (runs.TryGetSlot(seq, out var slot) && runs[slot].Failure > 0)
         {
-            moves.LeavePlace(slot);
-            moves.ForgetFailure(slot);
+            transitions.Dequeue(slot);
+            transitions.ClearFailure(slot);
             ref var changed = ref runs.Change(slot);
             changed.Attempts = changed.FreeReturns = changed.UnsupportedReturns = 0;
 
-            PutAt(slot, dueMs, isDelay: true);
+            EnqueueAt(slot, dueMs, isDelay: true);
         }
 
         return ResultCode.Done;
@@ -94,31 +94,31 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.InvalidState;
         }
 
-        PutAt(LeavePlace(seq), dueMs, change.DueIsDelay);
+        EnqueueAt(Dequeue(seq), dueMs, change.DueIsDelay);
         return ResultCode.Done;
     }
 
-    private void PutAt(int slot, long dueMs, bool isDelay)
+    private void EnqueueAt(int slot, long dueMs, bool isDelay)
     {
         ref var changed = ref runs.Change(slot);
         changed.State = dueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready;
         changed.DueMs = changed.FirstDueMs = Math.Max(dueMs, entry.ClockMs);
         changed.DelayEra = EraOf(dueMs, isDelay);
 
-        moves.PutInPlace(slot);
+        transitions.Enqueue(slot);
         runs.StartDeadlines.Arm(slot);
     }
 
     private int EraOf(long dueMs, bool isDelay) =>
-        dueMs <= entry.ClockMs ? RunRow.AtOnce : isDelay ? entry.Era : RunRow.Date;
+        dueMs <= entry.ClockMs ? RunRow.Immediate : isDelay ? entry.Era : RunRow.Absolute;
 
     public ResultCode Move(long seq, NamespaceState space, string queueName)
     {
         if (!runs.Live[seq])
         {
-            var isEnded = history.TryFindEnd(seq, out var end);
-            Invariant.Holds(isEnded);
-            return end.State is RunState.Dead or RunState.Unknown
+            var isFinished = history.TryFindOutcome(seq, out var outcome);
+            Invariant.Holds(isFinished);
+            return outcome.State is RunState.Dead or RunState.Unknown
                 ? ResultCode.InvalidState
                 : ResultCode.AlreadyFinished;
         }
@@ -129,10 +129,10 @@ internal sealed partial class JobMutationHandler(
         }
 
         // Create the queue only after the checks, so that a rejected move creates nothing.
-        var found = queues.FindOrCreate(space, queueName, out var queue);
-        if (found != ResultCode.Done)
+        var code = queues.FindOrCreate(space, queueName, out var queue);
+        if (code != ResultCode.Done)
         {
-            return found;
+            return code;
         }
 
         // A repeated move must not send the job to the end of its key's line.
@@ -142,7 +142,7 @@ internal sealed partial class JobMutationHandler(
             return ResultCode.Done;
         }
 
-        var slot = LeavePlace(seq);
+        var slot = Dequeue(seq);
         if (runs[slot].Failure > 0)
         {
             queues[runs[slot].Queue].LiveFailed--;
@@ -150,13 +150,13 @@ internal sealed partial class JobMutationHandler(
         }
 
         // The run's entry for the old queue is not removed. It is stale unless the run moves back to that queue.
-        moves.ChangeQueue(slot, queue);
-        if (runs.TryGetSide(seq, out var side))
+        transitions.ChangeQueue(slot, queue);
+        if (runs.TryGetOptionSlot(seq, out var optionSlot))
         {
-            runs.Sides[side].Terms.Key = moves.KeyNumberOf(lookup.JobOf(seq), queue);
+            runs.OptionRows[optionSlot].Options.Key = transitions.KeyNumberOf(lookup.JobOf(seq), queue);
         }
 
-        moves.PutInPlace(slot);
+        transitions.Enqueue(slot);
         return ResultCode.Done;
     }
 
@@ -165,16 +165,16 @@ internal sealed partial class JobMutationHandler(
     private bool IsLeased(long seq) => runs.TryGetSlot(seq, out var slot) && runs[slot].State == RunState.Leased;
 
     /// <summary>Removes a waiting run from the wheel or its ready list. Returns its row slot.</summary>
-    private int LeavePlace(long seq)
+    private int Dequeue(long seq)
     {
         if (runs.TryGetSlot(seq, out var slot))
         {
-            moves.LeavePlace(slot);
+            transitions.Dequeue(slot);
             return slot;
         }
 
         var job = lookup.JobOf(seq);
-        var state = lookup.Look(in job).State;
+        var state = lookup.ViewOf(in job).State;
         if (state == RunState.Scheduled)
         {
             runs.Wheel.Supersede(job.Ticket);
@@ -188,21 +188,21 @@ internal sealed partial class JobMutationHandler(
             runs.StartDeadlines.Arm(slot);
         }
 
-        moves.LeavePlace(slot);
+        transitions.Dequeue(slot);
         return slot;
     }
 
     /// <summary>Requeues a dead job, as if it were resubmitted under its old ID.</summary>
-    private ResultCode Requeue(long seq, long dueMs, bool isDelay, bool acceptsDoubleRun)
+    private ResultCode Requeue(long seq, long dueMs, bool isDelay, bool allowDuplicateRun)
     {
-        var isEnded = history.TryFindEnd(seq, out var end);
-        Invariant.Holds(isEnded);
-        if (end.State is not (RunState.Dead or RunState.Unknown))
+        var isFinished = history.TryFindOutcome(seq, out var outcome);
+        Invariant.Holds(isFinished);
+        if (outcome.State is not (RunState.Dead or RunState.Unknown))
         {
             return ResultCode.AlreadyFinished;
         }
 
-        if (end.State == RunState.Unknown && !acceptsDoubleRun)
+        if (outcome.State == RunState.Unknown && !allowDuplicateRun)
         {
             return ResultCode.InvalidState;
         }
@@ -216,7 +216,7 @@ internal sealed partial class JobMutationHandler(
         var space = queues.Namespace(job.Namespace);
         var capacity = space.CapacityForJob(job.Spec.SizeClass);
         // The jobs behind a blocking job may fill the quota, and only this requeue lets them finish.
-        if (capacity != ResultCode.Done && end.KeptHours != RetentionRules.ExemptHours)
+        if (capacity != ResultCode.Done && outcome.KeptHours != RetentionRules.ExemptHours)
         {
             return capacity;
         }
@@ -232,41 +232,42 @@ internal sealed partial class JobMutationHandler(
         }
 
         // If the job's queue was deleted, find or create a queue with the same name.
-        var queue = end.Queue;
-        if (queues[queue].LeavesMs != 0
-            && queues.FindOrCreate(space, queues[end.Queue].Name, out queue) is not ResultCode.Done and var rejection)
+        var queue = outcome.Queue;
+        if (queues[queue].PurgeAtMs != 0
+            && queues.FindOrCreate(space, queues[outcome.Queue].Name, out queue)
+                is not ResultCode.Done and var rejection)
         {
             return rejection;
         }
 
         var policy = -1;
-        if (job.Spec.Policy is { } asked && !runs.Policies.TryTake(job.Namespace, asked, out policy))
+        if (job.Spec.Policy is { } requested && !runs.Policies.TryAcquire(job.Namespace, requested, out policy))
         {
             return ResultCode.TooManyPolicies;
         }
 
         // From here on the requeue cannot fail.
-        var slot = Requeue(in job, in end, queue, dueMs, policy);
+        var slot = Requeue(in job, in outcome, queue, dueMs, policy);
         runs.Change(slot).DelayEra = EraOf(dueMs, isDelay);
         return ResultCode.Done;
     }
 
-    private int Requeue(in JobRecord job, in OutcomeRecord end, uint queue, long dueMs, int policy)
+    private int Requeue(in JobRecord job, in OutcomeRecord outcome, uint queue, long dueMs, int policy)
     {
-        history.ForgetEnd(in end);
-        moves.BeginLife(in job, queues[queue], policy);
-        uniqueKeys.Take(in job);
+        history.InvalidateOutcome(in outcome);
+        transitions.MarkLive(in job, queues[queue], policy);
+        uniqueKeys.Acquire(in job);
         var ticket = Ticket.Create(
             job.Seq, queue, Math.Max(dueMs, entry.ClockMs), job.Spec.Priority, job.Spec.SizeClass, TicketKind.Retry,
             job.IsPlain);
         var slot = runs.AddRow(in ticket, dueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready);
         ref var changed = ref runs.Change(slot);
-        changed.LastAttempt = history.KeepLastLease(in end).Value;
-        changed.HasLostLease = end.State == RunState.Unknown || end.End.IsInDoubt;
+        changed.LastAttempt = history.SaveLastAttempt(in outcome).Value;
+        changed.HasLostLease = outcome.State == RunState.Unknown || outcome.End.IsInDoubt;
         changed.MayHaveStarted = true;
-        changed.MayHaveRunTwice = end.MayHaveRunTwice;
+        changed.MayHaveRunTwice = outcome.MayHaveRunTwice;
 
-        moves.PutInPlace(slot);
+        transitions.Enqueue(slot);
         return slot;
     }
 }

@@ -21,12 +21,12 @@ internal sealed class PolicyTable
     public Slot this[int number] => _slots[number];
 
     public bool HasCapacityFor(uint space, RunPolicy policy) =>
-        _numbers.ContainsKey((space, policy)) || InUseOf(space) < Limits.PoliciesMax;
+        _numbers.ContainsKey((space, policy)) || CountInUse(space) < Limits.PoliciesMax;
 
     /// <summary>
     /// Interns a policy and increments its reference count. Returns false if the namespace has too many policies.
     /// </summary>
-    public bool TryTake(uint space, RunPolicy policy, out int number)
+    public bool TryAcquire(uint space, RunPolicy policy, out int number)
     {
         if (_numbers.TryGetValue((space, policy), out number))
         {
@@ -34,7 +34,7 @@ internal sealed class PolicyTable
             return true;
         }
 
-        if (InUseOf(space) >= Limits.PoliciesMax)
+        if (CountInUse(space) >= Limits.PoliciesMax)
         {
             return false;
         }
@@ -51,12 +51,12 @@ internal sealed class PolicyTable
             _slots[number] = slot;
         }
 
-        Enter(in slot, number);
+        AddToIndex(in slot, number);
         return true;
     }
 
     /// <summary>Increments the reference count of a policy that is already in use.</summary>
-    public void Take(int number)
+    public void Acquire(int number)
     {
         Invariant.Holds(_slots[number].References > 0);
         _slots[number] = _slots[number] with { References = _slots[number].References + 1 };
@@ -77,31 +77,33 @@ internal sealed class PolicyTable
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.PassMany(
+        fields.SerializeLargeList(
             _slots,
             new Slot(0, RunPolicy.Unset, 0),
             static (ref fields, slot) =>
-                new(fields.Pass(slot.Namespace), slot.Policy.Pass(ref fields), fields.Pass(slot.References)),
+                new(
+                    fields.Serialize(slot.Namespace), slot.Policy.Serialize(ref fields),
+                    fields.Serialize(slot.References)),
             Restore);
-        fields.Pass(_free);
+        fields.Serialize(_free);
     }
 
-    private int InUseOf(uint space) => _inUse.TryGetValue(space, out var count) ? count : 0;
+    private int CountInUse(uint space) => _inUse.TryGetValue(space, out var count) ? count : 0;
 
     private void Restore(Slot slot)
     {
         if (slot.References > 0)
         {
-            Enter(in slot, _slots.Count);
+            AddToIndex(in slot, _slots.Count);
         }
 
         _slots.Add(slot);
     }
 
-    private void Enter(in Slot slot, int number)
+    private void AddToIndex(in Slot slot, int number)
     {
         _numbers.Add((slot.Namespace, slot.Policy), number);
-        _inUse[slot.Namespace] = InUseOf(slot.Namespace) + 1;
+        _inUse[slot.Namespace] = CountInUse(slot.Namespace) + 1;
     }
 
     internal readonly record struct Slot(uint Namespace, RunPolicy Policy, long References);

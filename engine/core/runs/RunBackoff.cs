@@ -22,10 +22,10 @@ public static class RunBackoff
         if (policy.BackoffMs == 0)
         {
             var fifth = RetryDelays.Default.After(attempt) / 5;
-            return (4 * fifth) + Draw(key, seq, attempt, 2 * fifth);
+            return (4 * fifth) + Jitter(key, seq, attempt, 2 * fifth);
         }
 
-        return Draw(key, seq, attempt, BoundMs(attempt, policy));
+        return Jitter(key, seq, attempt, BoundMs(attempt, policy));
     }
 
     /// <summary>The mean delay, without jitter.</summary>
@@ -41,17 +41,17 @@ public static class RunBackoff
     /// </summary>
     /// <param name="key">The cluster's hash key.</param>
     /// <param name="seq">The run's sequence number.</param>
-    /// <param name="times">How many times the run was already returned as unsupported.</param>
-    public static long UnsupportedMs(HashKey key, long seq, int times)
+    /// <param name="returns">How many times the run was already returned as unsupported.</param>
+    public static long UnsupportedMs(HashKey key, long seq, int returns)
     {
         const long FirstMs = 1_000;
         const long LongestMs = 60_000;
-        var half = Math.Min(Doubled(FirstMs, times), LongestMs) / 2;
-        return half + Draw(key, seq, -1 - times, half);
+        var half = Math.Min(Doubled(FirstMs, returns), LongestMs) / 2;
+        return half + Jitter(key, seq, -1 - returns, half);
     }
 
     /// <summary>A pseudorandom number from 1 to the bound, identical on all nodes.</summary>
-    private static long Draw(HashKey key, long seq, int number, long bound)
+    private static long Jitter(HashKey key, long seq, int number, long bound)
     {
         Span<byte> message = stackalloc byte[12];
         BinaryPrimitives.WriteInt64LittleEndian(message, seq);

@@ -35,7 +35,7 @@ internal sealed partial class RunLookup
                 Want(cancel.Namespace, cancel.Jobs);
                 break;
             case CancelByKey cancel when queues.TryFindNamespace(cancel.Namespace, out var space):
-                reads.WantName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, cancel.Key.Span));
+                reads.RequestName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, cancel.Key.Span));
                 break;
             case RequeueJobs requeue:
                 Want(requeue.Namespace, requeue.Jobs);
@@ -52,7 +52,7 @@ internal sealed partial class RunLookup
             case BulkStep step:
                 foreach (var run in step.Runs)
                 {
-                    reads.WantRun(run);
+                    reads.RequestRun(run);
                 }
 
                 break;
@@ -62,7 +62,7 @@ internal sealed partial class RunLookup
             case ReleaseRuns release:
                 foreach (var run in release.Runs)
                 {
-                    WantEnd(run.Seq);
+                    WantOutcome(run.Seq);
                 }
 
                 break;
@@ -80,24 +80,24 @@ internal sealed partial class RunLookup
         {
             if (!job.Id.IsEmpty)
             {
-                reads.WantName(JobIds.KeyOf(entry.HashKey, space.Number, job.Id.Span));
+                reads.RequestName(JobIds.KeyOf(entry.HashKey, space.Number, job.Id.Span));
             }
 
             if (job.Spec.Unique is { } rule)
             {
-                reads.WantName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, rule.Key.Span));
+                reads.RequestName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, rule.Key.Span));
             }
         }
     }
 
     private void Want(SubmitBlock submit)
     {
-        if (queues.TryFindNamespace(submit.Namespace, out var space) && CommandBounds.Hold(submit.Jobs))
+        if (queues.TryFindNamespace(submit.Namespace, out var space) && CommandBounds.IsValid(submit.Jobs))
         {
             var first = JobIds.KeyOf(entry.HashKey, space.Number, submit.Jobs.IdHigh, submit.Jobs.IdLow);
-            for (var i = 0; i < submit.Jobs.IdsTaken; i++)
+            for (var i = 0; i < submit.Jobs.ReservedIds; i++)
             {
-                reads.WantName(first.At(first.Position + i));
+                reads.RequestName(first.At(first.Position + i));
             }
         }
     }
@@ -113,11 +113,11 @@ internal sealed partial class RunLookup
         {
             if (JobIds.TryGetSeq(job.Id.Span, out var seq))
             {
-                reads.WantRun(seq);
+                reads.RequestRun(seq);
             }
             else
             {
-                reads.WantName(JobIds.KeyOf(entry.HashKey, space.Number, job.Id.Span));
+                reads.RequestName(JobIds.KeyOf(entry.HashKey, space.Number, job.Id.Span));
             }
         }
     }
@@ -126,8 +126,8 @@ internal sealed partial class RunLookup
     {
         foreach (ref readonly var item in ack.Items.AsSpan())
         {
-            WantEnd(item.Seq);
-            WantAttempt(in item);
+            WantOutcome(item.Seq);
+            RequestAttempt(in item);
         }
 
         var seqs = leases.SeqsOf(ack, stackalloc long[Limits.RunsPerGrant]);
@@ -135,33 +135,33 @@ internal sealed partial class RunLookup
         {
             if (ack.HasSucceeded(bit))
             {
-                WantEnd(seqs[bit]);
+                WantOutcome(seqs[bit]);
             }
         }
     }
 
     // Prefetches the attempt record if the ack arrives after its lease has ended, because the ack's error message is
     // then stored in that record.
-    private void WantAttempt(in AckItem item)
+    private void RequestAttempt(in AckItem item)
     {
         if (item.Token.IsNone || !item.AckType.EndsLease(out _))
         {
             return;
         }
 
-        var isOfLease = runs.TryGetSlot(item.Seq, out var slot)
+        var isCurrentLease = runs.TryGetSlot(item.Seq, out var slot)
             && runs[slot].State == RunState.Leased && runs[slot].Token == item.Token.Value;
-        if (!isOfLease)
+        if (!isCurrentLease)
         {
-            reads.WantAttempt(item.Token);
+            reads.RequestAttempt(item.Token);
         }
     }
 
-    private void WantEnd(long seq)
+    private void WantOutcome(long seq)
     {
         if (seq is > 0 and <= Ticket.SeqMax && !runs.Live[seq])
         {
-            reads.WantRun(seq);
+            reads.RequestRun(seq);
         }
     }
 
@@ -206,7 +206,7 @@ internal sealed partial class RunLookup
     {
         if (reads.TryGetJob(seq, out var job) && job.Spec.Unique is { } rule)
         {
-            reads.WantName(JobIds.UniqueKeyOf(entry.HashKey, job.Namespace, rule.Key.Span));
+            reads.RequestName(JobIds.UniqueKeyOf(entry.HashKey, job.Namespace, rule.Key.Span));
         }
     }
 }

@@ -38,10 +38,10 @@ internal sealed partial class RunLookup(
         reads.TryGetName(key, out name) && (name.Id.IsEmpty ? JobIds.IsUuid(id) : name.Id.Span.SequenceEqual(id));
 
     /// <summary>Whether any job ID in the block is already in use.</summary>
-    public bool IsAnyKnown(uint space, JobBlock jobs, out NameKey first)
+    public bool IsAnyIdInUse(uint space, JobBlock jobs, out NameKey first)
     {
         first = JobIds.KeyOf(entry.HashKey, space, jobs.IdHigh, jobs.IdLow);
-        for (var i = 0; i < jobs.IdsTaken; i++)
+        for (var i = 0; i < jobs.ReservedIds; i++)
         {
             if (reads.TryGetName(first.At(first.Position + i), out _))
             {
@@ -76,52 +76,52 @@ internal sealed partial class RunLookup(
 
             holder = runs[slot].Session;
         }
-        else if (history.TryFindEnd(seq, out var end) && end.Token == token)
+        else if (history.TryFindOutcome(seq, out var outcome) && outcome.Token == token)
         {
-            holder = end.Session;
+            holder = outcome.Session;
         }
         else
         {
             return new ItemResult(ResultCode.LeaseLost, seq);
         }
 
-        return MaySpeak(holder, ackingSession, session) ? null : new ItemResult(ResultCode.LeaseNotOwned, seq);
+        return MayActOnLease(holder, ackingSession, session) ? null : new ItemResult(ResultCode.LeaseNotOwned, seq);
     }
 
-    public bool MaySpeak(uint holder, uint ackingSession, uint session) =>
+    public bool MayActOnLease(uint holder, uint ackingSession, uint session) =>
         (holder == session && session == ackingSession)
-        || (!leases.IsOpen(holder) && (holder == session || leases.Continues(session, holder)));
+        || (!leases.IsOpen(holder) && (holder == session || leases.IsSuccessorOf(session, holder)));
 
     /// <summary>
     /// The sequence numbers of the runs that an ack's bitmap covers; empty if the block no longer exists.
     /// </summary>
-    public Span<long> SeqsOf(AckRuns ack, Span<long> capacity) => leases.SeqsOf(ack, capacity);
+    public Span<long> SeqsOf(AckRuns ack, Span<long> buffer) => leases.SeqsOf(ack, buffer);
 
     /// <summary>Describes a run, which must exist.</summary>
-    public ItemResult Show(long seq)
+    public ItemResult ResultOf(long seq)
     {
-        var isShown = TryShow(seq, out var result);
-        Invariant.Holds(isShown);
+        var exists = TryGetResult(seq, out var result);
+        Invariant.Holds(exists);
         return result;
     }
 
     /// <summary>Describes a live or finished run; false if it does not exist or has expired.</summary>
-    public bool TryShow(long seq, out ItemResult result)
+    public bool TryGetResult(long seq, out ItemResult result)
     {
         if (runs.Live[seq])
         {
-            var view = runs.TryGetSlot(seq, out var slot) ? ShowRow(slot) : Look(JobOf(seq));
+            var view = runs.TryGetSlot(seq, out var slot) ? ViewAt(slot) : ViewOf(JobOf(seq));
             result = new ItemResult(ResultCode.Done, seq, view.State, view.Token, view.IsCancelling);
             return true;
         }
 
         result = default;
-        if (!history.TryFindEnd(seq, out var end))
+        if (!history.TryFindOutcome(seq, out var outcome))
         {
             return false;
         }
 
-        result = new ItemResult(ResultCode.Done, seq, end.State, end.Token);
+        result = new ItemResult(ResultCode.Done, seq, outcome.State, outcome.Token);
         return true;
     }
 
@@ -129,9 +129,9 @@ internal sealed partial class RunLookup(
     /// Describes a job whose ID is still reserved. The ID of a job in a batch stays reserved even after the job's
     /// outcome has expired.
     /// </summary>
-    public bool TryShowTaken(long seq, out ItemResult result)
+    public bool TryGetReservedResult(long seq, out ItemResult result)
     {
-        if (TryShow(seq, out result))
+        if (TryGetResult(seq, out result))
         {
             return true;
         }
@@ -141,31 +141,32 @@ internal sealed partial class RunLookup(
             return false;
         }
 
-        result = reads.TryGetOutcome(seq, out var end)
-            ? new ItemResult(ResultCode.Done, seq, end.State, end.Token)
+        result = reads.TryGetOutcome(seq, out var outcome)
+            ? new ItemResult(ResultCode.Done, seq, outcome.State, outcome.Token)
             : throw CorruptRecordException.MissingOutcome(seq);
         return true;
     }
 
     /// <summary>Returns the run details that a bulk operation needs; false if the run does not exist.</summary>
-    public bool TryDescribe(long seq, out RunInfo facts)
+    public bool TryDescribe(long seq, out RunInfo info)
     {
-        facts = default;
+        info = default;
         if (runs.IsLive(seq))
         {
-            var run = runs.TryGetSlot(seq, out var slot) ? ShowRow(slot) : Look(JobOf(seq));
-            facts = new RunInfo(run.State, run.Queue, 0, run.FailedMs, run.LastAttempt, run.IsCancelling);
+            var run = runs.TryGetSlot(seq, out var slot) ? ViewAt(slot) : ViewOf(JobOf(seq));
+            info = new RunInfo(run.State, run.Queue, 0, run.FailedMs, run.LastAttempt, run.IsCancelling);
             return true;
         }
 
-        if (!history.TryFindEnd(seq, out var end))
+        if (!history.TryFindOutcome(seq, out var outcome))
         {
             return false;
         }
 
-        var lastLease = end.Token.Value > end.LastAttempt.Value ? end.Token : end.LastAttempt;
-        var failedMs = end.State is RunState.Dead or RunState.Unknown ? end.FinishedMs : 0;
-        facts = new RunInfo(end.State, end.Queue, end.NumberInCluster, failedMs, lastLease, IsCancelling: false);
+        var lastLease = outcome.Token.Value > outcome.LastAttempt.Value ? outcome.Token : outcome.LastAttempt;
+        var failedMs = outcome.State is RunState.Dead or RunState.Unknown ? outcome.FinishedMs : 0;
+        info = new RunInfo(
+            outcome.State, outcome.Queue, outcome.NumberInCluster, failedMs, lastLease, IsCancelling: false);
         return true;
     }
 
@@ -178,7 +179,7 @@ internal sealed partial class RunLookup(
     }
 
     /// <summary>The live run of a job record. Its state is None if the run is not live.</summary>
-    public RunView Look(in JobRecord job)
+    public RunView ViewOf(in JobRecord job)
     {
         if (!runs.IsLive(job.Seq))
         {
@@ -187,12 +188,12 @@ internal sealed partial class RunLookup(
 
         if (runs.TryGetSlot(job.Seq, out var slot))
         {
-            return ShowRow(slot);
+            return ViewAt(slot);
         }
 
         if (leases.TryPeek(job.Seq, out var row))
         {
-            return Show(in row);
+            return ViewOf(in row);
         }
 
         // A run without a row is Scheduled while its ticket is in the wheel.
@@ -206,12 +207,12 @@ internal sealed partial class RunLookup(
         };
     }
 
-    public RunView ShowRow(int slot) => Show(in runs[slot]);
+    public RunView ViewAt(int slot) => ViewOf(in runs[slot]);
 
     /// <summary>Finds a live run that has been leased at least once; null for other runs.</summary>
     public RunView? FindStarted(long seq) =>
-        runs.TryGetSlot(seq, out var slot) ? ShowRow(slot)
-        : leases.TryPeek(seq, out var row) ? Show(in row)
+        runs.TryGetSlot(seq, out var slot) ? ViewAt(slot)
+        : leases.TryPeek(seq, out var row) ? ViewOf(in row)
         : null;
 
     // Gets a prefetched job record, and throws if the store has lost a record that should exist. Treating that as "no
@@ -219,19 +220,19 @@ internal sealed partial class RunLookup(
     private bool TryGetJob(long seq, out JobRecord job)
     {
         var isFound = reads.TryGetJob(seq, out job);
-        return !isFound && reads.LacksJob(seq) && history.NeedsJob(seq)
+        return !isFound && reads.IsJobMissing(seq) && history.NeedsJob(seq)
             ? throw CorruptRecordException.MissingJob(seq)
             : isFound;
     }
 
-    private RunView Show(in RunRow row)
+    private RunView ViewOf(in RunRow row)
     {
-        var isPaused = ReadyRuns.IsPaused(in row);
+        var isParked = ReadyRuns.IsParked(in row);
         return new RunView(
             row.State,
             row.Attempts,
             new FencingToken(row.Token),
-            isPaused ? row.FirstDueMs : row.DueMs,
+            isParked ? row.FirstDueMs : row.DueMs,
             row.LeasedMs,
             row.IsCancelling)
         {
@@ -241,8 +242,8 @@ internal sealed partial class RunLookup(
             LastAttempt = new FencingToken(row.LastAttempt),
             FailedMs = RunTable.TimeOf(row.Failure),
             MayHaveRunTwice = row.MayHaveRunTwice,
-            Vanishes = row.Vanishes,
-            WaitReason = isPaused && runs.Successions.TryFindOlder(row.Seq, out var found) ? found.Older : 0,
+            LostWorkers = row.LostWorkers,
+            WaitReason = isParked && runs.KeyTakeovers.TryFindOlder(row.Seq, out var takeover) ? takeover.Older : 0,
         };
     }
 }

@@ -52,15 +52,15 @@ internal struct RunOptions : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Key);
-        fields.Pass(ref StartDeadlineMs);
-        fields.Pass(ref Policy);
-        fields.Pass(ref Queue);
-        fields.Pass(ref Day);
-        fields.Pass(ref SizeClass);
-        fields.Pass(ref IsManual);
-        fields.Pass(ref HasOnSuccess);
-        fields.Pass(ref HasOnDead);
+        fields.Serialize(ref Key);
+        fields.Serialize(ref StartDeadlineMs);
+        fields.Serialize(ref Policy);
+        fields.Serialize(ref Queue);
+        fields.Serialize(ref Day);
+        fields.Serialize(ref SizeClass);
+        fields.Serialize(ref IsManual);
+        fields.Serialize(ref HasOnSuccess);
+        fields.Serialize(ref HasOnDead);
     }
 
     public static long KeyNumberOf(in JobSpec job, uint queue, HashKey hashKey) =>

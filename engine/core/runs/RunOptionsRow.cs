@@ -1,8 +1,8 @@
 namespace Sched.Engine;
 
 /// <summary>
-/// A live run's side row, which holds the options that do not fit in its 16-byte wheel entry. Runs without such options
-/// (plain runs) have no side row.
+/// A live run's row for the options that do not fit in its 16-byte wheel entry. Runs without such options
+/// (plain runs) have no options row.
 /// </summary>
 internal struct RunOptionsRow : IRow
 {
@@ -11,13 +11,13 @@ internal struct RunOptionsRow : IRow
     /// <summary>The schedule that started the run; 0 for none, or if the schedule was deleted.</summary>
     public long Schedule;
 
-    public RunOptions Terms;
+    public RunOptions Options;
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Seq);
-        fields.Pass(ref Schedule);
-        Terms.SerializeFields(ref fields);
+        fields.Serialize(ref Seq);
+        fields.Serialize(ref Schedule);
+        Options.SerializeFields(ref fields);
     }
 }

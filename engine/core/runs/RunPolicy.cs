@@ -48,7 +48,7 @@ public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxM
     public int AttemptsMax => IsAtMostOnce ? 1 : MaxAttempts;
 
     /// <summary>This policy, with unset fields inherited from the queue.</summary>
-    public RunPolicy Within(RunPolicy queue) => (MaxAttempts > 0 ? this : queue) with
+    public RunPolicy WithDefaults(RunPolicy queue) => (MaxAttempts > 0 ? this : queue) with
     {
         RunTimeoutMs = RunTimeoutMs > 0 ? RunTimeoutMs : queue.RunTimeoutMs,
         Delivery = Delivery,
@@ -56,13 +56,13 @@ public sealed record RunPolicy(int MaxAttempts, long BackoffMs, long BackoffMaxM
 
     // Writes or reads the policy in a snapshot. Do not reorder the arguments or initializers, because their order
     // defines the serialized format.
-    internal RunPolicy Pass(ref SnapshotFields fields) =>
-        new(fields.Pass(MaxAttempts), fields.Pass(BackoffMs), fields.Pass(BackoffMaxMs))
+    internal RunPolicy Serialize(ref SnapshotFields fields) =>
+        new(fields.Serialize(MaxAttempts), fields.Serialize(BackoffMs), fields.Serialize(BackoffMaxMs))
         {
-            MaxAgeMs = fields.Pass(MaxAgeMs),
-            RunTimeoutMs = fields.Pass(RunTimeoutMs),
-            Delivery = fields.Pass(Delivery),
-            Delays = new RetryDelays(fields.Pass(Delays.Ms.ToArray())),
+            MaxAgeMs = fields.Serialize(MaxAgeMs),
+            RunTimeoutMs = fields.Serialize(RunTimeoutMs),
+            Delivery = fields.Serialize(Delivery),
+            Delays = new RetryDelays(fields.Serialize(Delays.Ms.ToArray())),
         };
 
     /// <summary>An arbitrary total order, used only for lookups.</summary>

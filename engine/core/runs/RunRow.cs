@@ -9,12 +9,12 @@ namespace Sched.Engine;
 internal struct RunRow : IRow
 {
     /// <summary>Sentinel for <see cref="DelayEra"/>: the run has an absolute due time.</summary>
-    public const int Date = 0;
+    public const int Absolute = 0;
 
     /// <summary>Sentinel for <see cref="DelayEra"/>: the run was ready immediately.</summary>
-    public const int AtOnce = -1;
+    public const int Immediate = -1;
 
-    private const int VanishesOfAlone = 2;
+    private const int IsolateAfterLostWorkers = 2;
 
     /// <summary>The run's sequence number; 0 marks a free slot.</summary>
     public long Seq;
@@ -67,7 +67,7 @@ internal struct RunRow : IRow
     public byte UnsupportedReturns;
 
     /// <summary>How many workers were lost while holding the run, up to 255.</summary>
-    public byte Vanishes;
+    public byte LostWorkers;
 
     public byte Priority;
     public byte SizeClass;
@@ -92,7 +92,7 @@ internal struct RunRow : IRow
     /// Whether the run is suspected of crashing workers and must run alone on its worker. This protects other runs and
     /// shows whether it is the cause.
     /// </summary>
-    public readonly bool IsAlone => Vanishes >= VanishesOfAlone;
+    public readonly bool IsAlone => LostWorkers >= IsolateAfterLostWorkers;
 
     /// <summary>The run's ticket in the wheel or in a ready list.</summary>
     public readonly Ticket Ticket =>
@@ -101,34 +101,34 @@ internal struct RunRow : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Seq);
-        fields.Pass(ref DueMs);
-        fields.Pass(ref FirstDueMs);
-        fields.Pass(ref LeasedMs);
-        fields.Pass(ref Token);
-        fields.Pass(ref LastAttempt);
-        fields.Pass(ref Failure);
-        fields.Pass(ref DelayEra);
-        fields.Pass(ref Queue);
-        fields.Pass(ref Session);
-        fields.Pass(ref Block);
-        fields.Pass(ref Previous);
-        fields.Pass(ref Next);
-        fields.Pass(ref NewerFailed);
-        fields.Pass(ref OlderFailed);
-        fields.Pass(ref Attempts);
-        fields.Pass(ref FreeReturns);
-        fields.Pass(ref UnsupportedReturns);
-        fields.Pass(ref Vanishes);
-        fields.Pass(ref Priority);
-        fields.Pass(ref SizeClass);
-        fields.Pass(ref State);
-        fields.Pass(ref AckType);
-        fields.Pass(ref IsCancelling);
-        fields.Pass(ref IsPlain);
-        fields.Pass(ref MayHaveStarted);
-        fields.Pass(ref HasLostLease);
-        fields.Pass(ref MayHaveRunTwice);
+        fields.Serialize(ref Seq);
+        fields.Serialize(ref DueMs);
+        fields.Serialize(ref FirstDueMs);
+        fields.Serialize(ref LeasedMs);
+        fields.Serialize(ref Token);
+        fields.Serialize(ref LastAttempt);
+        fields.Serialize(ref Failure);
+        fields.Serialize(ref DelayEra);
+        fields.Serialize(ref Queue);
+        fields.Serialize(ref Session);
+        fields.Serialize(ref Block);
+        fields.Serialize(ref Previous);
+        fields.Serialize(ref Next);
+        fields.Serialize(ref NewerFailed);
+        fields.Serialize(ref OlderFailed);
+        fields.Serialize(ref Attempts);
+        fields.Serialize(ref FreeReturns);
+        fields.Serialize(ref UnsupportedReturns);
+        fields.Serialize(ref LostWorkers);
+        fields.Serialize(ref Priority);
+        fields.Serialize(ref SizeClass);
+        fields.Serialize(ref State);
+        fields.Serialize(ref AckType);
+        fields.Serialize(ref IsCancelling);
+        fields.Serialize(ref IsPlain);
+        fields.Serialize(ref MayHaveStarted);
+        fields.Serialize(ref HasLostLease);
+        fields.Serialize(ref MayHaveRunTwice);
     }
 
     /// <summary>
@@ -144,7 +144,7 @@ internal struct RunRow : IRow
         hash = HashMixer.Chain(hash, (ulong)Failure);
         hash = HashMixer.Chain(hash, ((ulong)(uint)Attempts << 32) | Session);
         hash = HashMixer.Chain(
-            hash, ((ulong)Queue << 32) | ((ulong)Vanishes << 16) | ((ulong)UnsupportedReturns << 8) | FreeReturns);
+            hash, ((ulong)Queue << 32) | ((ulong)LostWorkers << 16) | ((ulong)UnsupportedReturns << 8) | FreeReturns);
         var flags = ((ulong)AckType << 8) | (HasLostLease ? 32UL : 0) | (MayHaveRunTwice ? 16UL : 0)
             | (MayHaveStarted ? 8UL : 0) | (IsCancelling ? 2UL : 0)
             | (State == RunState.Leased ? 1UL : 0);

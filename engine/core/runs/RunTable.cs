@@ -4,14 +4,14 @@ namespace Sched.Engine;
 
 /// <summary>
 /// All live runs. A new run takes only one bit in this table and one ticket in the timing wheel or a ready list. It
-/// gets a row when it is first leased or changed, and an options row (side row) if it overrides the queue's defaults.
+/// gets a row when it is first leased or changed, and an options row if it overrides the queue's defaults.
 /// </summary>
 internal sealed partial class RunTable : ISnapshotPart, IDisposable
 {
     private readonly ApplyContext _entry;
     private readonly PagedTable<RunRow> _rows = new();
     private readonly SeqIndex _slots = new();
-    private readonly SeqIndex _sideSlots = new();
+    private readonly SeqIndex _optionSlots = new();
 
     // The slot of the most recently changed run; -1 for none. That run is hashed into the digest lazily, because most
     // runs change several times in a row or are removed right afterwards.
@@ -31,11 +31,11 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
 
     public StartDeadlines StartDeadlines { get; }
 
-    public PagedTable<RunOptionsRow> Sides { get; } = new();
+    public PagedTable<RunOptionsRow> OptionRows { get; } = new();
 
     public PolicyTable Policies { get; } = new();
 
-    public UniqueKeyTakeovers Successions { get; } = new();
+    public UniqueKeyTakeovers KeyTakeovers { get; } = new();
 
     /// <summary>The last sequence number assigned to a run or schedule revision.</summary>
     public long LastSeq { get; set; }
@@ -58,7 +58,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         if (slot != _changed)
         {
             CompleteDigest();
-            _entry.ToggleFact(_rows.Peek(slot).Fingerprint());
+            _entry.ToggleStateHash(_rows.Peek(slot).Fingerprint());
             _changed = slot;
         }
 
@@ -75,7 +75,7 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
     {
         if (_changed >= 0)
         {
-            _entry.ToggleFact(_rows.Peek(_changed).Fingerprint());
+            _entry.ToggleStateHash(_rows.Peek(_changed).Fingerprint());
             _changed = -1;
         }
     }
@@ -94,42 +94,43 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
 
     public bool TryGetSlot(long seq, out int slot) => _slots.TryGet(seq, out slot);
 
-    public bool TryGetSide(long seq, out int slot) => _sideSlots.TryGet(seq, out slot);
+    public bool TryGetOptionSlot(long seq, out int slot) => _optionSlots.TryGet(seq, out slot);
 
     /// <summary>The schedule to which a live run belongs; 0 for none.</summary>
-    public long ScheduleOf(long seq) => TryGetSide(seq, out var side) ? Sides.Peek(side).Schedule : 0;
+    public long ScheduleOf(long seq) =>
+        TryGetOptionSlot(seq, out var optionSlot) ? OptionRows.Peek(optionSlot).Schedule : 0;
 
-    public void BeginLife(long seq)
+    public void MarkLive(long seq)
     {
         Invariant.Holds(!Live[seq]);
         Live.Set(seq);
-        _entry.ToggleFact(HashMixer.Mix((ulong)seq));
+        _entry.ToggleStateHash(HashMixer.Mix((ulong)seq));
         ReportChange(seq);
     }
 
-    public void EndLife(long seq)
+    public void MarkFinished(long seq)
     {
         var wasLive = Live.Clear(seq);
         Invariant.Holds(wasLive);
-        _entry.ToggleFact(HashMixer.Mix((ulong)seq));
+        _entry.ToggleStateHash(HashMixer.Mix((ulong)seq));
         _entry.Effects.Changes?.Add(new StateChange(seq, IsBatch: false, IsFinal: true));
     }
 
-    public int AddSide(in RunOptionsRow side)
+    public int AddOptionRow(in RunOptionsRow row)
     {
-        Invariant.Holds(side.Seq > 0);
-        var slot = Sides.Add();
-        Sides[slot] = side;
-        _sideSlots.Add(side.Seq, slot);
+        Invariant.Holds(row.Seq > 0);
+        var slot = OptionRows.Add();
+        OptionRows[slot] = row;
+        _optionSlots.Add(row.Seq, slot);
         return slot;
     }
 
-    public void RemoveSide(int slot)
+    public void RemoveOptionRow(int slot)
     {
-        Invariant.Holds(Sides.Peek(slot).Seq > 0);
-        ReleasePolicy(Sides.Peek(slot).Terms.Policy);
-        _sideSlots.Remove(Sides.Peek(slot).Seq);
-        Sides.Remove(slot);
+        Invariant.Holds(OptionRows.Peek(slot).Seq > 0);
+        ReleasePolicy(OptionRows.Peek(slot).Options.Policy);
+        _optionSlots.Remove(OptionRows.Peek(slot).Seq);
+        OptionRows.Remove(slot);
     }
 
     /// <summary>Creates a row for a run from its ticket.</summary>
@@ -145,9 +146,9 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         row.DueMs = row.FirstDueMs = state == RunState.Ready ? Math.Min(ticket.Due, _entry.ClockMs) : ticket.Due;
         row.DelayEra = ticket.Basis switch
         {
-            DueTimeBase.Now => RunRow.AtOnce,
+            DueTimeBase.Now => RunRow.Immediate,
             DueTimeBase.Delay when ticket.Seq >= _entry.EraFirstSeq => _entry.Era,
-            _ => RunRow.Date,
+            _ => RunRow.Absolute,
         };
         row.Queue = ticket.Queue;
         row.Priority = (byte)ticket.Priority;
@@ -279,9 +280,9 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         && row.Token == 0
         && !row.MayHaveStarted
         && !row.IsPlain
-        && TryGetSide(row.Seq, out var side)
-        && Sides.Peek(side).Terms.StartDeadlineMs > 0
-        && row.FirstDueMs + Sides.Peek(side).Terms.StartDeadlineMs <= nowMs;
+        && TryGetOptionSlot(row.Seq, out var optionSlot)
+        && OptionRows.Peek(optionSlot).Options.StartDeadlineMs > 0
+        && row.FirstDueMs + OptionRows.Peek(optionSlot).Options.StartDeadlineMs <= nowMs;
 
     public void ReleasePolicy(int policy)
     {
@@ -297,21 +298,21 @@ internal sealed partial class RunTable : ISnapshotPart, IDisposable
         Live.Dispose();
         _rows.Dispose();
         _slots.Dispose();
-        Sides.Dispose();
-        _sideSlots.Dispose();
+        OptionRows.Dispose();
+        _optionSlots.Dispose();
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        LastSeq = fields.Pass(LastSeq);
-        NewestFailed = fields.Pass(NewestFailed);
-        OldestFailed = fields.Pass(OldestFailed);
+        LastSeq = fields.Serialize(LastSeq);
+        NewestFailed = fields.Serialize(NewestFailed);
+        OldestFailed = fields.Serialize(OldestFailed);
         Policies.SerializeFields(ref fields);
-        fields.Pass(Sides, slot => _sideSlots.Add(Sides.Peek(slot).Seq, slot));
-        fields.Pass(_rows, slot => _slots.Add(_rows.Peek(slot).Seq, slot));
-        fields.Pass(Live);
-        fields.Pass(Wheel);
+        fields.Serialize(OptionRows, slot => _optionSlots.Add(OptionRows.Peek(slot).Seq, slot));
+        fields.Serialize(_rows, slot => _slots.Add(_rows.Peek(slot).Seq, slot));
+        fields.Serialize(Live);
+        fields.Serialize(Wheel);
         StartDeadlines.SerializeFields(ref fields);
-        Successions.SerializeFields(ref fields);
+        KeyTakeovers.SerializeFields(ref fields);
     }
 }

@@ -10,60 +10,60 @@ internal sealed partial class RunTransitions
     /// </summary>
     /// <param name="delayMs">The delay that the worker requested; 0 uses the run's backoff.</param>
     /// <param name="runMs">See <see cref="AckItem.RunMs"/>.</param>
-    public void FailAttempt(int slot, AttemptOutcome end, long delayMs, ReadOnlyMemory<byte> detail, int runMs = 0)
+    public void FailAttempt(int slot, AttemptOutcome outcome, long delayMs, ReadOnlyMemory<byte> detail, int runMs = 0)
     {
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
         var policy = queues.PolicyOf(in row);
         var waitMs = delayMs > 0 ? delayMs : RunBackoff.Ms(entry.HashKey, row.Seq, row.Attempts, policy);
         if (row.Attempts >= policy.AttemptsMax
-            || IsTooOld(in row, policy, waitMs)
+            || ExceedsMaxAge(in row, policy, waitMs)
             || IsOvertaken(row.Seq, policy, waitMs))
         {
-            Finish(slot, RunState.Dead, detail, end, runMs: runMs);
+            Finish(slot, RunState.Dead, detail, outcome, runMs: runMs);
             return;
         }
 
-        EndAttempt(slot, end, detail);
-        Wait(slot, waitMs);
+        EndAttempt(slot, outcome, detail);
+        EnqueueAfter(slot, waitMs);
     }
 
     /// <summary>Reschedules the run without counting the attempt.</summary>
-    public void Snooze(int slot, AttemptOutcome end, long waitMs, ReadOnlyMemory<byte> detail)
+    public void Snooze(int slot, AttemptOutcome outcome, long waitMs, ReadOnlyMemory<byte> detail)
     {
         Invariant.Holds(waitMs > 0);
-        if (IsTooOld(in runs[slot], queues.PolicyOf(in runs[slot]), waitMs))
+        if (ExceedsMaxAge(in runs[slot], queues.PolicyOf(in runs[slot]), waitMs))
         {
-            Finish(slot, RunState.Dead, detail, end);
+            Finish(slot, RunState.Dead, detail, outcome);
             return;
         }
 
-        EndAttempt(slot, end, detail);
+        EndAttempt(slot, outcome, detail);
         Revoke(slot);
-        TakeBackAttempt(slot);
-        Wait(slot, waitMs);
+        RefundAttempt(slot);
+        EnqueueAfter(slot, waitMs);
     }
 
     /// <summary>Makes the run ready immediately without counting the attempt.</summary>
     /// <param name="isCounted">Whether this release counts toward <see cref="Limits.FreeReturnsMax"/>.</param>
     public void ReturnFree(
-        int slot, AttemptOutcome end, bool isCounted = true, ReadOnlyMemory<byte> detail = default)
+        int slot, AttemptOutcome outcome, bool isCounted = true, ReadOnlyMemory<byte> detail = default)
     {
-        EndAttempt(slot, end, detail);
-        if (end == AttemptOutcome.Released)
+        EndAttempt(slot, outcome, detail);
+        if (outcome == AttemptOutcome.Released)
         {
             Revoke(slot);
         }
 
-        TakeBackAttempt(slot);
+        RefundAttempt(slot);
         ref var changed = ref runs.Change(slot);
         changed.FreeReturns += isCounted ? (byte)1 : (byte)0;
 
-        Wait(slot, 0);
+        EnqueueAfter(slot, 0);
     }
 
     /// <summary>Records the attempt outcome and ends the lease.</summary>
-    private void EndAttempt(int slot, AttemptOutcome end, ReadOnlyMemory<byte> detail)
+    private void EndAttempt(int slot, AttemptOutcome outcome, ReadOnlyMemory<byte> detail)
     {
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
@@ -74,26 +74,27 @@ internal sealed partial class RunTransitions
             Seq = row.Seq,
             LeasedMs = row.LeasedMs,
             EndedMs = entry.ClockMs,
-            End = end,
+            End = outcome,
             Session = row.Session,
             Previous = new FencingToken(row.LastAttempt),
             Detail = detail,
         });
-        if (end is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut)
+        if (outcome is AttemptOutcome.Failed or AttemptOutcome.WorkerLost or AttemptOutcome.TimedOut)
         {
-            queues.NoteFailure(queues[row.Queue], row.Seq);
+            queues.RecordFailure(queues[row.Queue], row.Seq);
             queues[row.Queue].LiveFailed += runs.MarkFailed(slot) ? 1 : 0;
         }
-        else if (end == AttemptOutcome.Snoozed)
+        else if (outcome == AttemptOutcome.Snoozed)
         {
-            ForgetFailure(slot);
+            ClearFailure(slot);
         }
 
         ref var changed = ref runs.Change(slot);
         changed.LastAttempt = changed.Token;
-        changed.MayHaveStarted |= end is not (AttemptOutcome.Released or AttemptOutcome.Unsupported);
-        changed.HasLostLease |= end.IsInDoubt;
-        changed.Vanishes += end == AttemptOutcome.WorkerLost && changed.Vanishes < byte.MaxValue ? (byte)1 : (byte)0;
+        changed.MayHaveStarted |= outcome is not (AttemptOutcome.Released or AttemptOutcome.Unsupported);
+        changed.HasLostLease |= outcome.IsInDoubt;
+        changed.LostWorkers +=
+            outcome == AttemptOutcome.WorkerLost && changed.LostWorkers < byte.MaxValue ? (byte)1 : (byte)0;
 
         leases.Remove(slot);
     }
@@ -106,20 +107,20 @@ internal sealed partial class RunTransitions
         changed.AckType = AckType.None;
     }
 
-    private void TakeBackAttempt(int slot)
+    private void RefundAttempt(int slot)
     {
         ref var changed = ref runs.Change(slot);
         changed.Attempts--;
         Invariant.Holds(changed.Attempts >= 0);
     }
 
-    private void Wait(int slot, long waitMs)
+    private void EnqueueAfter(int slot, long waitMs)
     {
         Invariant.Holds(runs[slot].Block < 0);
         ref var changed = ref runs.Change(slot);
         changed.State = waitMs > 0 ? RunState.Scheduled : RunState.Ready;
         changed.DueMs = Math.Min(entry.ClockMs + waitMs, Ticket.DueMax);
-        changed.DelayEra = waitMs > 0 ? entry.Era : RunRow.AtOnce;
+        changed.DelayEra = waitMs > 0 ? entry.Era : RunRow.Immediate;
 
         // If the clock was rewound while the run was leased, its first due time may now be in the future.
         if (changed.FirstDueMs > entry.ClockMs)
@@ -128,8 +129,8 @@ internal sealed partial class RunTransitions
             runs.StartDeadlines.Arm(slot);
         }
 
-        PutInPlace(slot, isReturned: waitMs == 0);
-        if (runs.Successions.TryFindNewer(runs[slot].Seq, out var lost))
+        Enqueue(slot, isReturned: waitMs == 0);
+        if (runs.KeyTakeovers.TryFindNewer(runs[slot].Seq, out var lost))
         {
             Finish(slot, RunState.Cancelled, default, replacedBy: lost.Newer);
         }
@@ -144,8 +145,8 @@ internal sealed partial class RunTransitions
     /// default policy retries for about a day, and the schedule would skip its occurrences for all that time.
     /// </summary>
     private bool IsOvertaken(long seq, RunPolicy policy, long waitMs) =>
-        policy.HasDefaultRetries && scheduleRuns.IsOvertaken(seq, entry.ClockMs, waitMs);
+        policy.HasDefaultRetries && scheduleRuns.IsRetryTooLate(seq, entry.ClockMs, waitMs);
 
-    private bool IsTooOld(in RunRow row, RunPolicy policy, long waitMs) =>
+    private bool ExceedsMaxAge(in RunRow row, RunPolicy policy, long waitMs) =>
         policy.MaxAgeMs > 0 && entry.ClockMs + waitMs > row.FirstDueMs + policy.MaxAgeMs;
 }

@@ -17,32 +17,32 @@ internal sealed partial class RunTransitions(
     /// Marks a run as live. For a plain run this only sets a bit. Other runs also get a row for the options that do not
     /// fit in a wheel entry.
     /// </summary>
-    public void BeginLife(in JobRecord job, QueueState queue, int policy)
+    public void MarkLive(in JobRecord job, QueueState queue, int policy)
     {
         if (job.IsPlain)
         {
-            BeginLife(job.Seq, queue.Number, job.Spec.SizeClass);
+            MarkLive(job.Seq, queue.Number, job.Spec.SizeClass);
             return;
         }
 
-        scheduleRuns.NoteIfOrphan(in job);
-        BeginLife(new RunOptionsRow
+        scheduleRuns.RecordIfOrphan(in job);
+        MarkLive(new RunOptionsRow
         {
             Seq = job.Seq,
             Schedule = scheduleRuns.OwnerOf(in job),
-            Terms = RunOptions.Of(job.Spec, queue.Number, policy, entry.HashKey) with
+            Options = RunOptions.Of(job.Spec, queue.Number, policy, entry.HashKey) with
             {
                 IsManual = job is { Occurrence: not null, Id.IsEmpty: false },
             },
         });
     }
 
-    public void BeginLife(in RunOptionsRow side)
+    public void MarkLive(in RunOptionsRow row)
     {
-        BeginLife(side.Seq, side.Terms.Queue, side.Terms.SizeClass);
-        var slot = runs.AddSide(in side);
-        ready.NoteStart(side.Seq);
-        if (history.Batches.OfRun(side.Seq) is { Run.IsCounted: true } batch)
+        MarkLive(row.Seq, row.Options.Queue, row.Options.SizeClass);
+        var slot = runs.AddOptionRow(in row);
+        ready.RecordStart(row.Seq);
+        if (history.Batches.FindByRun(row.Seq) is { Run.IsCounted: true } batch)
         {
             batch.Run.IsCounted = false;
         }
@@ -55,13 +55,13 @@ internal sealed partial class RunTransitions(
     /// <summary>
     /// Lets a new follow-up go first if its key is blocked by its dead parent, or by a job of the batch that finished.
     /// </summary>
-    public void PassBlockingRun(QueueState queue, long seq, FollowUp followUp)
+    public void BypassBlockingRun(QueueState queue, long seq, FollowUp followUp)
     {
         var blocking = ready.BlockingRunOf(queue, seq);
-        var parent = followUp.IsOfBatch ? history.Batches.BatchOf(blocking)?.Number : blocking;
+        var parent = followUp.IsForBatch ? history.Batches.BatchOf(blocking)?.Number : blocking;
         if (blocking != 0 && parent == followUp.Seq && !followUp.IsOnSuccess)
         {
-            ready.Pass(seq, blocking);
+            ready.Bypass(seq, blocking);
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed partial class RunTransitions(
     /// <summary>
     /// Puts a waiting run into the wheel or a ready list, according to its state, queue and due time.
     /// </summary>
-    public void PutInPlace(int slot, bool isReturned = false)
+    public void Enqueue(int slot, bool isReturned = false)
     {
         ref readonly var row = ref runs[slot];
         var queue = queues[row.Queue];
@@ -91,10 +91,10 @@ internal sealed partial class RunTransitions(
     /// Takes a waiting run out of its queue's scheduled or ready count. Its wheel or ready-list entry stays in place
     /// and becomes stale.
     /// </summary>
-    public void LeavePlace(int slot)
+    public void Dequeue(int slot)
     {
         ref readonly var row = ref runs[slot];
-        LeavePlace(row.State, row.Ticket);
+        Dequeue(row.State, row.Ticket);
     }
 
     /// <summary>Changes the queue of a waiting run that has left its place.</summary>
@@ -102,13 +102,13 @@ internal sealed partial class RunTransitions(
     {
         if (runs[slot].Queue != queue)
         {
-            ready.GiveUpPlace(runs[slot].Seq, isForced: true);
+            ready.ReleaseHead(runs[slot].Seq, isForced: true);
             runs.Change(slot).Queue = queue;
         }
     }
 
     /// <summary>Finishes a run that has a row in the run table.</summary>
-    /// <param name="how">How the run's lease ended, if it was not acked.</param>
+    /// <param name="attemptOutcome">How the run's lease ended, if it was not acked.</param>
     /// <param name="isDeleted">See <see cref="OutcomeRecord.IsDeleted"/>.</param>
     /// <param name="replacedBy">See <see cref="OutcomeRecord.ReplacedBy"/>.</param>
     /// <param name="runMs">See <see cref="AckItem.RunMs"/>.</param>
@@ -116,7 +116,7 @@ internal sealed partial class RunTransitions(
         int slot,
         RunState state,
         ReadOnlyMemory<byte> detail,
-        AttemptOutcome how = AttemptOutcome.None,
+        AttemptOutcome attemptOutcome = AttemptOutcome.None,
         bool isDeleted = false,
         long replacedBy = 0,
         int runMs = 0)
@@ -131,12 +131,12 @@ internal sealed partial class RunTransitions(
         }
         else
         {
-            LeavePlace(slot);
+            Dequeue(slot);
         }
 
-        ForgetFailure(slot);
+        ClearFailure(slot);
         ref readonly var row = ref runs[slot];
-        var end = new OutcomeRecord
+        var outcome = new OutcomeRecord
         {
             Seq = row.Seq,
             State = state,
@@ -146,7 +146,7 @@ internal sealed partial class RunTransitions(
             Attempts = row.Attempts,
             LeasedMs = row.LeasedMs,
             Session = row.Session,
-            End = how,
+            End = attemptOutcome,
             LastAttempt = new FencingToken(row.LastAttempt),
             IsDeleted = isDeleted,
             ReplacedBy = replacedBy,
@@ -155,9 +155,9 @@ internal sealed partial class RunTransitions(
             MayHaveRunTwice = row.MayHaveRunTwice,
             Detail = detail,
         };
-        WriteEnd(in end);
-        queues.NoteEnd(queues[row.Queue], row.Seq, state);
-        EndLife(row.Ticket, state, replacedBy);
+        WriteOutcome(in outcome);
+        queues.RecordOutcome(queues[row.Queue], row.Seq, state);
+        MarkFinished(row.Ticket, state, replacedBy);
         runs.RemoveRow(slot);
     }
 
@@ -172,13 +172,13 @@ internal sealed partial class RunTransitions(
         var space = queues.SpaceOf(successes.Queue);
         foreach (var position in successes.Positions.Span)
         {
-            runs.EndLife(tickets[position].Seq);
+            runs.MarkFinished(tickets[position].Seq);
             space.CountJob(tickets[position].SizeClass, -1);
         }
 
-        history.WriteEnds(successes);
-        queues.NoteSuccess(queues[successes.Queue], successes.Runs.Length);
-        scheduleRuns.NoteFinishedBatches();
+        history.WriteOutcomes(successes);
+        queues.RecordSuccess(queues[successes.Queue], successes.Runs.Length);
+        scheduleRuns.RecordFinishedBatches();
     }
 
     /// <summary>Finishes a run that was never leased or changed.</summary>
@@ -188,8 +188,8 @@ internal sealed partial class RunTransitions(
     public void FinishWithoutRow(
         in Ticket ticket, RunState from, RunState state, bool isDeleted = false, long replacedBy = 0)
     {
-        LeavePlace(from, in ticket);
-        var end = new OutcomeRecord
+        Dequeue(from, in ticket);
+        var outcome = new OutcomeRecord
         {
             Seq = ticket.Seq,
             State = state,
@@ -198,30 +198,30 @@ internal sealed partial class RunTransitions(
             ReplacedBy = replacedBy,
             Schedule = runs.ScheduleOf(ticket.Seq),
         };
-        WriteEnd(in end);
-        queues.NoteEnd(queues[ticket.Queue], ticket.Seq, state);
-        EndLife(in ticket, state, replacedBy);
+        WriteOutcome(in outcome);
+        queues.RecordOutcome(queues[ticket.Queue], ticket.Seq, state);
+        MarkFinished(in ticket, state, replacedBy);
     }
 
     /// <summary>Replaces a dead run's outcome. Readers see only the newest outcome.</summary>
-    public void ReplaceEnd(in OutcomeRecord end, RunState state)
+    public void ReplaceOutcome(in OutcomeRecord outcome, RunState state)
     {
-        Invariant.Holds(end.State != state);
+        Invariant.Holds(outcome.State != state);
         if (state == RunState.Succeeded)
         {
-            queues.NoteSuccess(queues[end.Queue]);
+            queues.RecordSuccess(queues[outcome.Queue]);
         }
 
         // Unknown and Dead are the same death, which gets one follow-up.
-        var wasPending = history.ForgetEnd(in end, isDismissed: state == RunState.Cancelled);
-        var isFollowed = state == RunState.Dead && end.HasOnDead && !wasPending;
-        WriteEnd(end with { State = state, OnDeadNumber = isFollowed ? end.NumberInCluster : 0 });
-        ready.NoteEnd(end.Seq, state);
-        scheduleRuns.NoteFinishedBatches();
+        var wasPending = history.InvalidateOutcome(in outcome, isDismissed: state == RunState.Cancelled);
+        var hasFollowedUp = state == RunState.Dead && outcome.HasOnDead && !wasPending;
+        WriteOutcome(outcome with { State = state, OnDeadNumber = hasFollowedUp ? outcome.NumberInCluster : 0 });
+        ready.RecordOutcome(outcome.Seq, state);
+        scheduleRuns.RecordFinishedBatches();
     }
 
     /// <summary>Clears a run's last failure, because the run finished or was requeued.</summary>
-    public void ForgetFailure(int slot)
+    public void ClearFailure(int slot)
     {
         if (runs.UnmarkFailed(slot))
         {
@@ -230,7 +230,7 @@ internal sealed partial class RunTransitions(
     }
 
     /// <summary>Asks the handler of a leased run to stop. A success ack is still accepted.</summary>
-    public void AskToStop(int slot)
+    public void RequestCancel(int slot)
     {
         ref readonly var row = ref runs[slot];
         Invariant.Holds(row.State == RunState.Leased);
@@ -259,12 +259,12 @@ internal sealed partial class RunTransitions(
         Finish(slot, RunState.Cancelled, default);
     }
 
-    private void WriteEnd(in OutcomeRecord end) =>
-        scheduleRuns.NoteEnd(in end, history.WriteEnd(
-            end, scheduleRuns.NewestEndOf(end.Schedule), scheduleRuns.SuccessHoursOf(end.Schedule),
-            isExempt: ready.WouldBlock(end.Seq, end.State)));
+    private void WriteOutcome(in OutcomeRecord outcome) =>
+        scheduleRuns.RecordOutcome(in outcome, history.WriteOutcome(
+            outcome, scheduleRuns.NewestOutcomeOf(outcome.Schedule), scheduleRuns.SuccessHoursOf(outcome.Schedule),
+            isExempt: ready.WouldBlock(outcome.Seq, outcome.State)));
 
-    private void LeavePlace(RunState from, in Ticket ticket)
+    private void Dequeue(RunState from, in Ticket ticket)
     {
         var queue = queues[ticket.Queue];
         if (from != RunState.Ready)
@@ -279,91 +279,91 @@ internal sealed partial class RunTransitions(
                 ready.Withdraw(queue, ticket.IsPlain ? ReadyRuns.NoKey : ready.KeyOf(queue, ticket.Seq));
             }
 
-            ready.GiveUpPlace(ticket.Seq, isForced: false);
+            ready.ReleaseHead(ticket.Seq, isForced: false);
         }
     }
 
-    private void BeginLife(long seq, uint queue, int sizeClass)
+    private void MarkLive(long seq, uint queue, int sizeClass)
     {
-        runs.BeginLife(seq);
+        runs.MarkLive(seq);
         queues.SpaceOf(queue).CountJob(sizeClass, 1);
     }
 
-    private void EndLife(in Ticket ticket, RunState state, long replacedBy)
+    private void MarkFinished(in Ticket ticket, RunState state, long replacedBy)
     {
         var (seq, sizeClass) = (ticket.Seq, ticket.SizeClass);
-        runs.EndLife(seq);
-        if (runs.TryGetSide(seq, out var side))
+        runs.MarkFinished(seq);
+        if (runs.TryGetOptionSlot(seq, out var optionSlot))
         {
             // Read the size class from the options row, because the given ticket may be a start deadline timer, which
             // does not carry the size class.
-            sizeClass = runs.Sides.Peek(side).Terms.SizeClass;
-            var schedule = runs.Sides.Peek(side).Schedule;
-            runs.RemoveSide(side);
-            if (history.Batches.OfRun(seq) is { } batch)
+            sizeClass = runs.OptionRows.Peek(optionSlot).Options.SizeClass;
+            var schedule = runs.OptionRows.Peek(optionSlot).Schedule;
+            runs.RemoveOptionRow(optionSlot);
+            if (history.Batches.FindByRun(seq) is { } batch)
             {
                 batch.Run.IsCounted = schedule != 0;
             }
             else
             {
-                scheduleRuns.RunEnded(schedule, seq, state);
+                scheduleRuns.OnRunFinished(schedule, seq, state);
             }
 
-            ready.NoteEnd(seq, state);
-            PassKeyOn(seq, state, replacedBy);
+            ready.RecordOutcome(seq, state);
+            TransferUniqueKey(seq, state, replacedBy);
         }
 
         queues.SpaceOf(ticket.Queue).CountJob(sizeClass, -1);
-        scheduleRuns.NoteFinishedBatches();
+        scheduleRuns.RecordFinishedBatches();
     }
 
     /// <summary>
     /// Updates unique key ownership when a run finishes. The run may have taken over its key from an older run, or lost
     /// it to a newer run.
     /// </summary>
-    private void PassKeyOn(long seq, RunState state, long replacedBy)
+    private void TransferUniqueKey(long seq, RunState state, long replacedBy)
     {
-        var isLost = runs.Successions.TryFindNewer(seq, out var lost);
-        if (runs.Successions.TryFindOlder(seq, out var taken) && state != RunState.Succeeded)
+        var isLost = runs.KeyTakeovers.TryFindNewer(seq, out var lost);
+        if (runs.KeyTakeovers.TryFindOlder(seq, out var taken) && state != RunState.Succeeded)
         {
             // This run took the unique key from an older run but did not succeed. Return the key to the older run,
             // unless a newer run holds it, in which case that run becomes the older run's successor.
             var newer = isLost ? lost.Newer : replacedBy;
             if (newer > 0)
             {
-                runs.Successions.Set(taken with { Newer = newer });
+                runs.KeyTakeovers.Set(taken with { Newer = newer });
             }
             else
             {
-                runs.Successions.Remove(taken.Older);
+                runs.KeyTakeovers.Remove(taken.Older);
                 reads.Put(new NameRecord { Key = taken.Key, Seq = taken.Older, ContentHash = taken.Terms.Bits });
             }
         }
 
         if (isLost)
         {
-            runs.Successions.Remove(seq);
-            if (lost.MustWait && runs.TryGetSlot(lost.Newer, out var slot) && ReadyRuns.IsPaused(in runs[slot]))
+            runs.KeyTakeovers.Remove(seq);
+            if (lost.MustWait && runs.TryGetSlot(lost.Newer, out var slot) && ReadyRuns.IsParked(in runs[slot]))
             {
-                LetGo(slot);
+                Unblock(slot);
             }
             else if (lost.MustWait)
             {
-                ready.LetGo(lost.Newer);
+                ready.Unblock(lost.Newer);
             }
         }
     }
 
-    private void LetGo(int slot)
+    private void Unblock(int slot)
     {
-        LeavePlace(slot);
+        Dequeue(slot);
         ref var changed = ref runs.Change(slot);
 
         // If the clock was rewound to before the run's absolute due time, the run must wait again.
-        changed.DueMs = changed.DelayEra == RunRow.Date
+        changed.DueMs = changed.DelayEra == RunRow.Absolute
             ? Math.Max(changed.FirstDueMs, entry.ClockMs)
             : entry.ClockMs;
         changed.State = changed.DueMs > entry.ClockMs ? RunState.Scheduled : RunState.Ready;
-        PutInPlace(slot);
+        Enqueue(slot);
     }
 }

@@ -34,10 +34,10 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
 
     public void Arm(int slot)
     {
-        if (runs.TryGetSide(runs[slot].Seq, out var side))
+        if (runs.TryGetOptionSlot(runs[slot].Seq, out var optionSlot))
         {
             ref readonly var run = ref runs[slot];
-            Arm(run.Ticket.At(run.FirstDueMs), runs.Sides.Peek(side).Terms.StartDeadlineMs);
+            Arm(run.Ticket.At(run.FirstDueMs), runs.OptionRows.Peek(optionSlot).Options.StartDeadlineMs);
         }
     }
 
@@ -47,8 +47,8 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
     /// </summary>
     public bool IsCurrent(in Ticket timer) =>
         !runs.TryGetSlot(timer.Seq, out var slot)
-        || (runs.TryGetSide(timer.Seq, out var side)
-            && runs[slot].FirstDueMs + runs.Sides.Peek(side).Terms.StartDeadlineMs == timer.Due);
+        || (runs.TryGetOptionSlot(timer.Seq, out var optionSlot)
+            && runs[slot].FirstDueMs + runs.OptionRows.Peek(optionSlot).Options.StartDeadlineMs == timer.Due);
 
     public void Fire(in Ticket timer)
     {
@@ -57,7 +57,7 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
     }
 
     /// <summary>Expires overdue runs. Returns false if this log entry's work budget ran out first.</summary>
-    public bool ExpireOverdue(RunTransitions moves)
+    public bool ExpireOverdue(RunTransitions transitions)
     {
         while (_overdue.TryPeek(out var timer))
         {
@@ -69,25 +69,25 @@ internal sealed class StartDeadlines(ApplyContext entry, ChunkPool pool, RunTabl
             _overdue.RemoveFirst();
             if (runs.Live[timer.Seq])
             {
-                Expire(in timer, moves);
+                Expire(in timer, transitions);
             }
         }
 
         return true;
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.Pass(_overdue);
+    public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_overdue);
 
-    private void Expire(in Ticket timer, RunTransitions moves)
+    private void Expire(in Ticket timer, RunTransitions transitions)
     {
         if (!runs.TryGetSlot(timer.Seq, out var slot))
         {
             // A run without a row is always Ready here, because its due time precedes its deadline.
-            moves.FinishWithoutRow(in timer, RunState.Ready, RunState.Expired);
+            transitions.FinishWithoutRow(in timer, RunState.Ready, RunState.Expired);
         }
         else if (runs.IsTooLateToStart(in runs[slot], runs.Wheel.Time))
         {
-            moves.Finish(slot, RunState.Expired, default);
+            transitions.Finish(slot, RunState.Expired, default);
         }
     }
 }

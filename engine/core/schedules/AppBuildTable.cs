@@ -19,7 +19,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
     public long OwnerOf(string space, string set) => Find(space, set)?.Owner ?? 0;
 
     /// <summary>The opaque state that an application stored with its schedule set.</summary>
-    public long[] RememberedOf(string space, string set) => Find(space, set)?.Remembered ?? [];
+    public long[] StateOf(string space, string set) => Find(space, set)?.State ?? [];
 
     /// <summary>
     /// Records that a process is running an application build or is shutting down. The result value is 1 if that build
@@ -32,7 +32,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        if (!CommandBounds.Hold(claim))
+        if (!CommandBounds.IsValid(claim))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
@@ -43,7 +43,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             return Result.Of(ResultCode.NotYourSet);
         }
 
-        if (set.Builds.Length == 0 && claim.IsGoodbye)
+        if (set.Builds.Length == 0 && claim.IsStopping)
         {
             return Result.Of(ResultCode.Done);
         }
@@ -53,9 +53,9 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
             return Result.Of(full);
         }
 
-        var builds = claim.IsGoodbye
+        var builds = claim.IsStopping
             ? Array.ConvertAll(set.Builds, build => build.Id == claim.Build ? build.Without(claim.Process) : build)
-            : With(set.Builds, claim);
+            : AddOrUpdate(set.Builds, claim);
         var newest = Array.FindLastIndex(builds, IsRunning);
         for (var i = newest + 1; i < builds.Length; i++)
         {
@@ -66,37 +66,38 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
         Store(claim.Namespace, claim.Set, new Set(
             set.Owner == 0 ? claim.Owner : set.Owner,
             builds,
-            claim.Remember.Length > 0 ? claim.Remember : set.Remembered));
+            claim.State.Length > 0 ? claim.State : set.State));
         return Result.Of(ResultCode.Done, newest >= 0 && builds[newest].Id == claim.Build ? 1 : 0);
     }
 
     /// <summary>Removes a namespace's sets, so that a recreated namespace does not inherit them.</summary>
-    public void ForgetAll(string space) => _sets.Remove(space);
+    public void RemoveAll(string space) => _sets.Remove(space);
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassAll<(string Space, string Name, Set Value)>(
-        [.. _sets.SelectMany(static space => space.Value.Select(set => (space.Key, set.Key, set.Value)))],
-        ("", "", new Set(0, [], [])),
-        PassSet,
-        set => Store(set.Space, set.Name, set.Value));
+    public void SerializeFields(ref SnapshotFields fields) =>
+        fields.SerializeList<(string Space, string Name, Set Value)>(
+            [.. _sets.SelectMany(static space => space.Value.Select(set => (space.Key, set.Key, set.Value)))],
+            ("", "", new Set(0, [], [])),
+            SerializeSet,
+            set => Store(set.Space, set.Name, set.Value));
 
-    private static (string Space, string Name, Set Value) PassSet(
+    private static (string Space, string Name, Set Value) SerializeSet(
         ref SnapshotFields fields, (string Space, string Name, Set Value) set) => (
-        fields.Pass(set.Space),
-        fields.Pass(set.Name),
+        fields.Serialize(set.Space),
+        fields.Serialize(set.Name),
         new Set(
-            fields.Pass(set.Value.Owner),
-            fields.PassAll(
+            fields.Serialize(set.Value.Owner),
+            fields.SerializeList(
                 set.Value.Builds,
                 new AppBuild("", 0, []),
                 static (ref fields, build) => new(
-                    fields.Pass(build.Id),
-                    fields.Pass(build.SeenMs),
-                    fields.PassAll(
+                    fields.Serialize(build.Id),
+                    fields.Serialize(build.SeenMs),
+                    fields.SerializeList(
                         build.Processes,
                         default,
                         static (ref fields, process) => new Process(
-                            fields.Pass(process.Id), fields.Pass(process.SeenMs))))),
-            fields.PassAll(set.Value.Remembered, 0L, static (ref fields, number) => fields.Pass(number))));
+                            fields.Serialize(process.Id), fields.Serialize(process.SeenMs))))),
+            fields.SerializeList(set.Value.State, 0L, static (ref fields, number) => fields.Serialize(number))));
 
     private Set? Find(string space, string name) =>
         _sets.TryGetValue(space, out var sets) && sets.TryGetValue(name, out var set) ? set : null;
@@ -131,7 +132,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
 
     // Adds the build that made the claim, or updates it in place if it is already listed. If the list is full, the
     // least recently seen build is evicted.
-    private AppBuild[] With(AppBuild[] builds, ClaimScheduleSet claim)
+    private AppBuild[] AddOrUpdate(AppBuild[] builds, ClaimScheduleSet claim)
     {
         var known = Array.FindIndex(builds, build => build.Id == claim.Build);
         var processes = known < 0 ? [] : builds[known].Processes
@@ -155,9 +156,9 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
     // Whether a build or process reported recently enough to count as running. The timeout restarts with each leader
     // term, because nothing can report during a cluster outage.
     private bool IsRecent(long seenMs) =>
-        entry.SteadyMs - Math.Max(seenMs, entry.TermStartMs) <= Limits.BuildGoneMs;
+        entry.SteadyMs - Math.Max(seenMs, entry.TermStartMs) <= Limits.BuildTimeoutMs;
 
-    private readonly record struct Set(long Owner, AppBuild[] Builds, long[] Remembered);
+    private readonly record struct Set(long Owner, AppBuild[] Builds, long[] State);
 
     /// <param name="Id">The application's identifier for the build.</param>
     /// <param name="SeenMs">

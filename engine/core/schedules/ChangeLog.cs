@@ -8,7 +8,7 @@ internal sealed class ChangeLog(
     ApplyContext entry, EntryReads reads, RunTable runs, QueueTable queues, RunHistory history)
     : ISnapshotPart, IDisposable
 {
-    private const int ForgottenPerAdvance = 1_000;
+    private const int ExpiredPerAdvance = 1_000;
 
     // Bounds the work of one change. It is more than a change adds, so a namespace returns to its quota.
     private const int EvictedPerChange = 64;
@@ -30,8 +30,8 @@ internal sealed class ChangeLog(
     public void AddRevision(in ScheduleRow replaced, uint space, long seq) => Add(new ChangeRow
     {
         Seq = seq,
-        Ended = replaced.Revision,
-        EndedBytes = replaced.Bytes,
+        ReplacedRevision = replaced.Revision,
+        ReplacedBytes = replaced.Bytes,
         Name = replaced.Name,
         Namespace = space,
         IsRevision = true,
@@ -56,9 +56,9 @@ internal sealed class ChangeLog(
         Add(new ChangeRow
         {
             Seq = record.Seq,
-            Ended = kind == ScheduleChangeKind.Delete ? schedule.Revision : 0,
-            EndedBytes = kind == ScheduleChangeKind.Delete ? schedule.Bytes : 0,
-            NewestEnd = kind == ScheduleChangeKind.Delete ? schedule.NewestEnd : 0,
+            ReplacedRevision = kind == ScheduleChangeKind.Delete ? schedule.Revision : 0,
+            ReplacedBytes = kind == ScheduleChangeKind.Delete ? schedule.Bytes : 0,
+            NewestOutcome = kind == ScheduleChangeKind.Delete ? schedule.NewestOutcome : 0,
             Name = schedule.Name,
             Namespace = schedule.Namespace,
         });
@@ -66,9 +66,9 @@ internal sealed class ChangeLog(
     }
 
     /// <summary>Removes expired changes, oldest first.</summary>
-    public void ForgetOld()
+    public void RemoveExpired()
     {
-        for (var i = 0; i < ForgottenPerAdvance && _oldest >= 0; i++)
+        for (var i = 0; i < ExpiredPerAdvance && _oldest >= 0; i++)
         {
             if (entry.SteadyMs - _rows.Peek(_oldest).AtMs < Limits.ChangesKeptMs)
             {
@@ -87,9 +87,9 @@ internal sealed class ChangeLog(
         for (; slot >= 0; slot = _rows.Peek(slot).PreviousOfName)
         {
             seqs.Add(_rows.Peek(slot).Seq);
-            if (_rows.Peek(slot).Ended != 0)
+            if (_rows.Peek(slot).ReplacedRevision != 0)
             {
-                seqs.Add(_rows.Peek(slot).Ended);
+                seqs.Add(_rows.Peek(slot).ReplacedRevision);
             }
         }
 
@@ -106,7 +106,7 @@ internal sealed class ChangeLog(
         for (; slot >= 0 && _rows.Peek(slot).Seq > seq; slot = _rows.Peek(slot).PreviousOfName)
         {
             ref readonly var row = ref _rows.Peek(slot);
-            if (row is { IsRevision: false, Ended: 0 } && !except.Contains(row.Seq))
+            if (row is { IsRevision: false, ReplacedRevision: 0 } && !except.Contains(row.Seq))
             {
                 return true;
             }
@@ -116,31 +116,32 @@ internal sealed class ChangeLog(
     }
 
     /// <summary>For a deleted schedule, returns the sequence number of its newest run outcome; 0 for none.</summary>
-    public long NewestEndOf(long name) => _newestOfName.TryGet(name, out var slot) ? _rows.Peek(slot).NewestEnd : 0;
+    public long NewestOutcomeOf(long name) =>
+        _newestOfName.TryGet(name, out var slot) ? _rows.Peek(slot).NewestOutcome : 0;
 
     /// <summary>Lists the changes of all schedules of a namespace, newest first.</summary>
     /// <param name="space">The namespace; 0 for all.</param>
     /// <param name="from">The position to start at.</param>
-    /// <param name="lookedAtMax">How many changes to scan.</param>
+    /// <param name="scanMax">How many changes to scan.</param>
     /// <param name="listedMax">How many changes to list.</param>
     /// <param name="into">Receives the cursors of the changes.</param>
     /// <returns>The next cursor; null at the end.</returns>
-    public ChangeCursor? List(uint space, ChangeCursor from, int lookedAtMax, int listedMax, List<ChangeCursor> into)
+    public ChangeCursor? List(uint space, ChangeCursor from, int scanMax, int listedMax, List<ChangeCursor> into)
     {
         // If the cursor's change was removed, rescan the list from the start.
-        var isInPlace = from.Seq > 0 && from.Slot < _rows.SlotCount && _rows.Peek(from.Slot).Seq == from.Seq;
-        for (var slot = isInPlace ? from.Slot : _newest; slot >= 0; lookedAtMax--)
+        var isCursorValid = from.Seq > 0 && from.Slot < _rows.SlotCount && _rows.Peek(from.Slot).Seq == from.Seq;
+        for (var slot = isCursorValid ? from.Slot : _newest; slot >= 0; scanMax--)
         {
             ref readonly var row = ref _rows.Peek(slot);
-            var place = new ChangeCursor(Math.Min(row.Seq, from.Start), row.Seq, slot);
-            if (lookedAtMax == 0 || into.Count == listedMax)
+            var cursor = new ChangeCursor(Math.Min(row.Seq, from.Start), row.Seq, slot);
+            if (scanMax == 0 || into.Count == listedMax)
             {
-                return place;
+                return cursor;
             }
 
             if (row.Seq <= from.Start && (space == 0 || row.Namespace == space))
             {
-                into.Add(place);
+                into.Add(cursor);
             }
 
             slot = row.Previous;
@@ -155,7 +156,7 @@ internal sealed class ChangeLog(
         _newestOfName.Dispose();
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.Pass(_rows, Restore);
+    public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_rows, Restore);
 
     private void Restore(int slot)
     {
@@ -167,9 +168,9 @@ internal sealed class ChangeLog(
             _newestOfName.Add(row.Name, slot);
         }
 
-        if (row.Ended != 0)
+        if (row.ReplacedRevision != 0)
         {
-            history.PinRecord(row.Ended);
+            history.PinRecord(row.ReplacedRevision);
             Retain(slot);
         }
 
@@ -204,7 +205,7 @@ internal sealed class ChangeLog(
         }
 
         _newestOfName.Add(row.Name, slot);
-        if (row.Ended != 0)
+        if (row.ReplacedRevision != 0)
         {
             Retain(slot);
         }
@@ -217,14 +218,14 @@ internal sealed class ChangeLog(
     {
         ref readonly var row = ref _rows.Peek(slot);
         _retaining.Add((row.Namespace, row.Seq, slot));
-        _retainedBytes[row.Namespace] = _retainedBytes.GetValueOrDefault(row.Namespace) + row.EndedBytes;
+        _retainedBytes[row.Namespace] = _retainedBytes.GetValueOrDefault(row.Namespace) + row.ReplacedBytes;
     }
 
     // Old revisions may use as many bytes again as the byte quota. They are evicted instead of being counted toward the
     // quota, so that deleting a schedule frees its bytes. The newest change can always be undone.
     private void KeepWithinQuota(uint space, int newest)
     {
-        var bytesMax = queues.Namespace(space).MayHave.PayloadBytes;
+        var bytesMax = queues.Namespace(space).Quotas.PayloadBytes;
         for (var i = 0; i < EvictedPerChange && _retainedBytes.GetValueOrDefault(space) > bytesMax; i++)
         {
             var slot = OldestRetaining(space);
@@ -295,11 +296,11 @@ internal sealed class ChangeLog(
 
         _oldest = slot == _oldest ? row.Next : _oldest;
         _newest = slot == _newest ? row.Previous : _newest;
-        if (row.Ended != 0)
+        if (row.ReplacedRevision != 0)
         {
-            history.UnpinRecord(row.Ended);
+            history.UnpinRecord(row.ReplacedRevision);
             _retaining.Remove((row.Namespace, row.Seq, slot));
-            _retainedBytes[row.Namespace] -= row.EndedBytes;
+            _retainedBytes[row.Namespace] -= row.ReplacedBytes;
         }
 
         if (!row.IsRevision)

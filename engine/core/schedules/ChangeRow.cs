@@ -7,23 +7,24 @@ internal struct ChangeRow : IRow
     public long Seq;
 
     /// <summary>The revision that this change replaced or deleted; 0 for none.</summary>
-    public long Ended;
+    public long ReplacedRevision;
 
     /// <summary>A hash of the namespace and name, as in <see cref="ScheduleRow.Name"/>.</summary>
     public long Name;
 
     /// <summary>
-    /// For a delete, the sequence number of the schedule's newest run outcome. See <see cref="OutcomeRef.Back"/>.
+    /// For a delete, the sequence number of the schedule's newest run outcome.
+    /// See <see cref="OutcomeRef.PreviousDistance"/>.
     /// </summary>
-    public long NewestEnd;
+    public long NewestOutcome;
 
     /// <summary>When the schedule was changed, on <see cref="ApplyContext.SteadyMs"/>.</summary>
     public long AtMs;
 
     public uint Namespace;
 
-    /// <summary>The <see cref="ScheduleSpec.Bytes"/> of the revision <see cref="Ended"/>.</summary>
-    public int EndedBytes;
+    /// <summary>The <see cref="ScheduleSpec.Bytes"/> of the revision <see cref="ReplacedRevision"/>.</summary>
+    public int ReplacedBytes;
 
     /// <summary>
     /// Whether the change created a new revision of the schedule. If so, the store record is kept alive by the
@@ -40,17 +41,17 @@ internal struct ChangeRow : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Seq);
-        fields.Pass(ref Ended);
-        fields.Pass(ref Name);
-        fields.Pass(ref NewestEnd);
-        fields.Pass(ref AtMs);
-        fields.Pass(ref Namespace);
-        fields.Pass(ref EndedBytes);
-        fields.Pass(ref IsRevision);
-        fields.Pass(ref Previous);
-        fields.Pass(ref Next);
-        fields.Pass(ref PreviousOfName);
-        fields.Pass(ref NextOfName);
+        fields.Serialize(ref Seq);
+        fields.Serialize(ref ReplacedRevision);
+        fields.Serialize(ref Name);
+        fields.Serialize(ref NewestOutcome);
+        fields.Serialize(ref AtMs);
+        fields.Serialize(ref Namespace);
+        fields.Serialize(ref ReplacedBytes);
+        fields.Serialize(ref IsRevision);
+        fields.Serialize(ref Previous);
+        fields.Serialize(ref Next);
+        fields.Serialize(ref PreviousOfName);
+        fields.Serialize(ref NextOfName);
     }
 }

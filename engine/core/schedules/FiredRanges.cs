@@ -39,7 +39,7 @@ internal sealed class FiredRanges(ApplyContext entry)
         }
 
         _ranges.Add((schedule, fromMs, toMs));
-        if (Of(schedule, long.MinValue) is { Length: > Limits.PassedPerSchedule } ranges)
+        if (Of(schedule, long.MinValue) is { Length: > Limits.FiredRangesPerSchedule } ranges)
         {
             _ranges.Remove((schedule, ranges[^1].FromMs, ranges[^1].ToMs));
         }
@@ -60,9 +60,10 @@ internal sealed class FiredRanges(ApplyContext entry)
         }
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassMany(
+    public void SerializeFields(ref SnapshotFields fields) => fields.SerializeLargeList(
         _ranges,
         default,
-        static (ref fields, range) => (fields.Pass(range.Schedule), fields.Pass(range.FromMs), fields.Pass(range.ToMs)),
+        static (ref fields, range) =>
+            (fields.Serialize(range.Schedule), fields.Serialize(range.FromMs), fields.Serialize(range.ToMs)),
         range => _ranges.Add(range));
 }

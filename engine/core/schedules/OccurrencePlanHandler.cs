@@ -13,32 +13,32 @@ internal sealed class OccurrencePlanHandler(
     ScheduleFiring firing,
     ZoneTable zones)
 {
-    public Result Plan(PlanOccurrences next)
+    public Result Plan(PlanOccurrences plan)
     {
-        var answers = new ItemResult[next.Steps.Length];
-        for (var i = 0; i < answers.Length; i++)
+        var results = new ItemResult[plan.Steps.Length];
+        for (var i = 0; i < results.Length; i++)
         {
-            answers[i] = new ItemResult(Plan(in next.Steps[i], next.Zones), next.Steps[i].Schedule);
+            results[i] = new ItemResult(Plan(in plan.Steps[i], plan.Zones), plan.Steps[i].Schedule);
         }
 
-        return new Result(ResultCode.Done, answers, []);
+        return new Result(ResultCode.Done, results, []);
     }
 
-    private ResultCode Plan(in ScheduleStep step, int zonesOfStep)
+    private ResultCode Plan(in ScheduleStep step, int stepZones)
     {
         if (!schedules.TryGetSlot(step.Schedule, out var slot))
         {
             return ResultCode.ScheduleNotFound;
         }
 
-        if (!CommandBounds.Hold(in step))
+        if (!CommandBounds.IsValid(in step))
         {
             return ResultCode.OutOfBounds;
         }
 
         ref var row = ref schedules[slot];
         var precedesPause = row.IsSettling && step.Occurrences.Length > 0;
-        if (precedesPause || row.Revision != step.Revision || zonesOfStep != zones.File.Number
+        if (precedesPause || row.Revision != step.Revision || stepZones != zones.File.Number
             || (step.Calendar?.Revision ?? 0) != (schedules.Calendars.Of(in row)?.Revision ?? 0)
             || !Continues(in row, in step) || !IsInOrder(in row, in step))
         {
@@ -56,35 +56,35 @@ internal sealed class OccurrencePlanHandler(
         if (step.ReplacesMs is not null)
         {
             schedules.Disarm(slot);
-            row.KnownMs = step.AfterMs;
+            row.PlannedUntilMs = step.AfterMs;
             row.IsExhausted = false;
         }
 
-        row.Zones = row.Armed == 0 ? zonesOfStep : row.Zones;
+        row.Zones = row.Armed == 0 ? stepZones : row.Zones;
         if (step.Skipped is { } skipped)
         {
             Skip(ref row, in skipped, in step);
         }
         else if (row.IsSettling)
         {
-            row.KnownMs = Math.Max(row.KnownMs, schedules.Calendars[row.Seq].SplitMs!.Value);
+            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, schedules.Calendars[row.Seq].SplitMs!.Value);
             row.IsSettling = false;
         }
 
         // Accept occurrences until the log entry's byte budget is spent. The leader plans the remaining occurrences
         // again later.
-        var taken = 0;
-        while (taken < step.Occurrences.Length
-            && (taken < ScheduleTable.OccurrencesAhead || entry.ScheduleBytesLeft > 0)
-            && TryTake(slot, in step, taken))
+        var accepted = 0;
+        while (accepted < step.Occurrences.Length
+            && (accepted < ScheduleTable.OccurrencesAhead || entry.ScheduleBytesLeft > 0)
+            && TryAccept(slot, in step, accepted))
         {
-            taken++;
+            accepted++;
         }
 
-        row.IsExhausted |= step.IsLast && taken == step.Occurrences.Length;
+        row.IsExhausted |= step.IsLast && accepted == step.Occurrences.Length;
         if (row.IsBackfill && row.IsExhausted && row.Running == 0)
         {
-            schedules.Timers.LookAgain(in row);
+            schedules.Timers.Recheck(in row);
         }
 
         schedules.Unplanned.Update(ref row);
@@ -97,7 +97,7 @@ internal sealed class OccurrencePlanHandler(
     /// </summary>
     private static bool Continues(in ScheduleRow row, in ScheduleStep step) => step.ReplacesMs is { } replacedMs
         ? row.First.Seq != 0 && row.First.FireTimeMs == replacedMs && step.AfterMs < replacedMs
-        : row.KnownMs == step.AfterMs && row.NeedsOccurrences;
+        : row.PlannedUntilMs == step.AfterMs && row.NeedsOccurrences;
 
     private bool IsInOrder(in ScheduleRow row, in ScheduleStep step)
     {
@@ -135,7 +135,7 @@ internal sealed class OccurrencePlanHandler(
         var outcome = row.MovesOccurrences ? step.Calendar!.SkippedAs
             : skipped.LastMs <= row.PausedUntilMs ? ScheduleOutcome.SkippedPaused
             : ScheduleOutcome.SkippedMisfire;
-        row.KnownMs = skipped.LastMs;
+        row.PlannedUntilMs = skipped.LastMs;
         if (outcome != ScheduleOutcome.None)
         {
             schedules.History.AddSkipped(ref row, outcome, in skipped, step.SkippedDays ?? []);
@@ -150,12 +150,12 @@ internal sealed class OccurrencePlanHandler(
     /// <summary>
     /// Fires an occurrence now, or schedules it to fire later. Returns false if there is no capacity for it yet.
     /// </summary>
-    private bool TryTake(int slot, in ScheduleStep step, int index)
+    private bool TryAccept(int slot, in ScheduleStep step, int index)
     {
         ref var row = ref schedules[slot];
         ref readonly var occurrence = ref step.Occurrences[index];
         var isMissed = occurrence.Kind != OccurrenceKind.OnTime;
-        var comesNow = (occurrence.DueMs <= entry.ClockMs || isMissed) && row.First.Seq == 0;
+        var firesNow = (occurrence.DueMs <= entry.ClockMs || isMissed) && row.First.Seq == 0;
         if (row.IsExhausted || !row.CanArm)
         {
             return false;
@@ -163,7 +163,7 @@ internal sealed class OccurrencePlanHandler(
 
         // An overdue occurrence may have to wait for an earlier one instead of firing now. In that case, use its due
         // time as its submit time.
-        var submittedMs = comesNow ? entry.ClockMs : Math.Clamp(occurrence.DueMs, 0, entry.ClockMs);
+        var submittedMs = firesNow ? entry.ClockMs : Math.Clamp(occurrence.DueMs, 0, entry.ClockMs);
         var seq = firing.WriteRun(in row, step.Job, in occurrence, submittedMs);
         if (row.MovesOccurrences)
         {
@@ -172,10 +172,10 @@ internal sealed class OccurrencePlanHandler(
         }
         else
         {
-            row.KnownMs = occurrence.FireTimeMs;
+            row.PlannedUntilMs = occurrence.FireTimeMs;
         }
 
-        if (comesNow)
+        if (firesNow)
         {
             // Even a missed occurrence can have a future due time, because of jitter or the configured interval between
             // catch-up runs.

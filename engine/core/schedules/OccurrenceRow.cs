@@ -9,15 +9,15 @@ namespace Sched.Engine;
 internal readonly record struct OccurrenceRow(ulong High, ulong Low)
 {
     /// <summary>The earliest representable time: 278 years before the cluster epoch.</summary>
-    public const long FirstMsMin = -Zero;
+    public const long FirstMsMin = -TimeOffsetMs;
 
-    private const long Zero = 1L << 43;
+    private const long TimeOffsetMs = 1L << 43;
     private const int CountMax = ushort.MaxValue;
 
     public ScheduleOutcome Outcome => (ScheduleOutcome)((High >> 16) & 15);
-    public long FirstMs => (long)(High >> 20) - Zero;
+    public long FirstMs => (long)(High >> 20) - TimeOffsetMs;
     public int Count => IsRun ? 1 : (int)(High & CountMax);
-    public long LastMs => IsRun ? FirstMs : (long)(Low >> 16) - Zero;
+    public long LastMs => IsRun ? FirstMs : (long)(Low >> 16) - TimeOffsetMs;
     public bool IsAtLeast => !IsRun && (Low & 1) != 0;
 
     public long Run => IsRun ? (long)(Low >> 16) : 0;
@@ -37,7 +37,7 @@ internal readonly record struct OccurrenceRow(ulong High, ulong Low)
         var isAtLeast = skipped.IsAtLeast || skipped.Count > CountMax;
         return new OccurrenceRow(
             HighOf(outcome, skipped.FirstMs, Math.Min(skipped.Count, CountMax)),
-            ((ulong)(skipped.LastMs + Zero) << 16) | (isAtLeast ? 1UL : 0));
+            ((ulong)(skipped.LastMs + TimeOffsetMs) << 16) | (isAtLeast ? 1UL : 0));
     }
 
     /// <summary>
@@ -52,9 +52,9 @@ internal readonly record struct OccurrenceRow(ulong High, ulong Low)
     /// <summary>
     /// Returns a copy of this row with the run's final state and duration, replacing any recorded earlier.
     /// </summary>
-    public OccurrenceRow WithEnd(RunState state, int runMs) =>
+    public OccurrenceRow WithOutcome(RunState state, int runMs) =>
         new((High & ~(ulong)CountMax) | PackedDuration.Of(runMs), ((ulong)Run << 16) | (ulong)state);
 
     private static ulong HighOf(ScheduleOutcome outcome, long firstMs, int count) =>
-        ((ulong)(firstMs + Zero) << 20) | ((ulong)outcome << 16) | (uint)count;
+        ((ulong)(firstMs + TimeOffsetMs) << 20) | ((ulong)outcome << 16) | (uint)count;
 }

@@ -30,9 +30,9 @@ internal sealed class OrphanRuns
         }
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassMany(
+    public void SerializeFields(ref SnapshotFields fields) => fields.SerializeLargeList(
         _byName,
         default,
-        static (ref fields, orphan) => (fields.Pass(orphan.Name), fields.Pass(orphan.Run)),
+        static (ref fields, orphan) => (fields.Serialize(orphan.Name), fields.Serialize(orphan.Run)),
         orphan => Add(orphan.Name, orphan.Run));
 }

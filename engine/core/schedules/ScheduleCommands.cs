@@ -52,10 +52,10 @@ public sealed record ClaimScheduleSet(string Namespace, string Set, string Build
     public long Process { get; init; }
 
     /// <summary>True if the process is shutting down.</summary>
-    public bool IsGoodbye { get; init; }
+    public bool IsStopping { get; init; }
 
     /// <summary>Opaque application state to store with the schedule set. If empty, the stored state is kept.</summary>
-    public long[] Remember { get; init; } = [];
+    public long[] State { get; init; } = [];
 }
 
 /// <summary>

@@ -82,10 +82,10 @@ internal struct ScheduleDays : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref _newest);
+        fields.Serialize(ref _newest);
         foreach (ref var day in (Span<uint>)_slots)
         {
-            fields.Pass(ref day);
+            fields.Serialize(ref day);
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class ScheduleFiring(
     ReadyRuns ready,
     RunHistory history,
     ScheduleTable schedules,
-    RunTransitions moves) : ITimedPart
+    RunTransitions transitions) : ITimedPart
 {
     // A fixed overhead charged per record, so that a log entry's byte budget also limits the number of small records.
     private const int RecordOverheadBytes = 256;
@@ -83,10 +83,10 @@ internal sealed class ScheduleFiring(
     public void Fire(int slot, in ArmedOccurrence armed, OccurrenceKind kind, DueTimeBase basis)
     {
         ref var row = ref schedules[slot];
-        schedules.History.NoteFired(ref row, in armed);
+        schedules.History.RecordFired(ref row, in armed);
         if (row.MovesOccurrences)
         {
-            NoteMoved(ref row, armed.FireTimeMs);
+            RecordMoved(ref row, armed.FireTimeMs);
         }
 
         var occurrence = RunOf(in row, in armed, isLate: kind != OccurrenceKind.OnTime, basis);
@@ -172,11 +172,11 @@ internal sealed class ScheduleFiring(
         ref var row = ref schedules[slot];
         foreach (var old in waiting)
         {
-            schedules.Waiting.Forget(in old);
+            schedules.Waiting.Release(in old);
             var (dueMs, basis) = (old.Ticket.Due, old.Ticket.Basis);
             var occurrence = new PlannedOccurrence(old.FireTimeMs, dueMs, OccurrenceKind.OnTime);
             var seq = WriteRun(in row, in job, in occurrence, Math.Min(dueMs, entry.ClockMs));
-            var day = old.Side.Terms.Day;
+            var day = old.OptionRow.Options.Day;
             var armed = new ArmedOccurrence { FireTimeMs = old.FireTimeMs, DueMs = dueMs, Seq = seq, Day = day };
             schedules.Waiting.Add(ref row, RunOf(in row, in armed, old.IsLate, basis));
         }
@@ -185,7 +185,7 @@ internal sealed class ScheduleFiring(
     /// <summary>Cancels a schedule run and its batch. Unless forced, running jobs are only asked to stop.</summary>
     public void Stop(long seq, bool isForced)
     {
-        if (history.Batches.OfRun(seq) is { } batch)
+        if (history.Batches.FindByRun(seq) is { } batch)
         {
             history.Cancel(batch, isForced);
         }
@@ -198,29 +198,30 @@ internal sealed class ScheduleFiring(
         if (!runs.TryGetSlot(seq, out var slot))
         {
             // A live schedule run without a run table row has fired but was never leased, so it is Ready.
-            var isKnown = runs.TryGetSide(seq, out var side);
+            var isKnown = runs.TryGetOptionSlot(seq, out var optionSlot);
             Invariant.Holds(isKnown);
             var ticket = Ticket.Create(
-                seq, runs.Sides.Peek(side).Terms.Queue, runs.Wheel.Time, 0, 0, TicketKind.Retry, isPlain: false);
-            moves.FinishWithoutRow(in ticket, RunState.Ready, RunState.Cancelled);
+                seq, runs.OptionRows.Peek(optionSlot).Options.Queue, runs.Wheel.Time, 0, 0, TicketKind.Retry,
+                isPlain: false);
+            transitions.FinishWithoutRow(in ticket, RunState.Ready, RunState.Cancelled);
         }
         else if (runs[slot].State == RunState.Leased && !isForced)
         {
-            moves.AskToStop(slot);
+            transitions.RequestCancel(slot);
         }
         else
         {
-            moves.CancelNow(slot);
+            transitions.CancelNow(slot);
         }
     }
 
     // The occurrences that land on the same time count as processed together, so that no replan can separate them.
-    private void NoteMoved(ref ScheduleRow row, long fireTimeMs)
+    private void RecordMoved(ref ScheduleRow row, long fireTimeMs)
     {
-        row.KnownMs = fireTimeMs;
+        row.PlannedUntilMs = fireTimeMs;
         if (schedules.Calendars[row.Seq].Merged is { Count: > 0 } merged)
         {
-            row.KnownMs = Math.Max(fireTimeMs, merged.LastMs);
+            row.PlannedUntilMs = Math.Max(fireTimeMs, merged.LastMs);
             schedules.History.AddMerged(ref row, in merged);
         }
     }
@@ -269,19 +270,19 @@ internal sealed class ScheduleFiring(
     {
         if (row.Terms.Policy >= 0)
         {
-            runs.Policies.Take(row.Terms.Policy);
+            runs.Policies.Acquire(row.Terms.Policy);
         }
 
         var ticket = Ticket.Create(
             armed.Seq, row.Terms.Queue, armed.DueMs, row.Priority, row.Terms.SizeClass, TicketKind.Retry,
             isPlain: false).With(basis);
-        var side = new RunOptionsRow
+        var optionRow = new RunOptionsRow
         {
             Seq = armed.Seq,
             Schedule = row.Seq,
-            Terms = row.Terms with { Day = armed.Day },
+            Options = row.Terms with { Day = armed.Day },
         };
-        return new WaitingOccurrence(row.Seq, armed.FireTimeMs, ticket, side, isLate);
+        return new WaitingOccurrence(row.Seq, armed.FireTimeMs, ticket, optionRow, isLate);
     }
 
     /// <summary>
@@ -325,7 +326,7 @@ internal sealed class ScheduleFiring(
         // Without a new finish time, a schedule with a fixed delay would be due again immediately.
         if (row.HasFixedDelay)
         {
-            schedules.History.NoteFinish(ref row);
+            schedules.History.RecordFinish(ref row);
         }
 
         schedules.Waiting.Drop(ref row, in occurrence, outcome);
@@ -335,20 +336,20 @@ internal sealed class ScheduleFiring(
     private void Start(int slot, in WaitingOccurrence occurrence)
     {
         var ticket = occurrence.Ticket;
-        moves.BeginLife(occurrence.Side);
+        transitions.MarkLive(occurrence.OptionRow);
         history.UnpinRecord(occurrence.Seq);
         if (ticket.Due > runs.Wheel.Time)
         {
             // Give the run a row that marks it Ready. Without a row it would count as Scheduled, because the timing
             // wheel has not reached its due time.
-            moves.PutInPlace(runs.AddRow(in ticket, RunState.Ready));
+            transitions.Enqueue(runs.AddRow(in ticket, RunState.Ready));
         }
         else
         {
             ready.Add(queues[ticket.Queue], in ticket);
         }
 
-        runs.StartDeadlines.Arm(in ticket, occurrence.Side.Terms.StartDeadlineMs);
+        runs.StartDeadlines.Arm(in ticket, occurrence.OptionRow.Options.StartDeadlineMs);
         ref var row = ref schedules[slot];
         var outcome = occurrence.IsLate ? ScheduleOutcome.FiredLate : ScheduleOutcome.Fired;
         schedules.History.AddRun(ref row, outcome, in occurrence);

@@ -15,16 +15,16 @@ internal sealed partial class ScheduleHandler
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        var answers = new ItemResult[put.Schedules.Length];
-        for (var i = 0; i < answers.Length; i++)
+        var results = new ItemResult[put.Schedules.Length];
+        for (var i = 0; i < results.Length; i++)
         {
             ref readonly var spec = ref put.Schedules[i];
-            answers[i] = i > 0 && answers[i - 1].Code == ResultCode.Partial
+            results[i] = i > 0 && results[i - 1].Code == ResultCode.Partial
                 ? new ItemResult(ResultCode.Partial)
                 : Put(space, in spec, put.Queues[spec.Job.Queue], new ChangeAuthor(entry.Caller, put.Call));
         }
 
-        return new Result(ResultCode.Done, answers, []);
+        return new Result(ResultCode.Done, results, []);
     }
 
     /// <summary>
@@ -37,7 +37,7 @@ internal sealed partial class ScheduleHandler
     /// <param name="addedBytes">The total <see cref="GrowthOf"/> of the request's earlier schedules.</param>
     public ItemResult Admit(NamespaceState space, in ScheduleSpec spec, int created = 0, long addedBytes = 0)
     {
-        if (!CommandBounds.Hold(in spec))
+        if (!CommandBounds.IsValid(in spec))
         {
             return new ItemResult(ResultCode.OutOfBounds);
         }
@@ -51,7 +51,8 @@ internal sealed partial class ScheduleHandler
         var needsBytes = !isKnown || growth > 0;
         var bytes = addedBytes + growth + (queues.Versions.IsNew(in version) ? Limits.VersionBytes : 0);
         var versionCapacity = queues.Versions.CapacityFor(space, in version, needsBytes);
-        var hasCapacity = spec.Job.Spec.Policy is not { } asked || runs.Policies.HasCapacityFor(space.Number, asked);
+        var hasCapacity = spec.Job.Spec.Policy is not { } requested
+            || runs.Policies.HasCapacityFor(space.Number, requested);
         return new ItemResult(
             queues.Versions.IsSuperseded(in version) ? ResultCode.Superseded
             : versionCapacity != ResultCode.Done ? versionCapacity
@@ -77,14 +78,14 @@ internal sealed partial class ScheduleHandler
         JobIds.KeyNumberOf(entry.HashKey, space.Number, spec.Name.Span);
 
     private VersionStamp VersionOf(NamespaceState space, in ScheduleSpec spec) =>
-        queues.Versions.OfSchedule(space, spec.Name.Span, spec.Version, spec.VersionOwner);
+        queues.Versions.StampForSchedule(space, spec.Name.Span, spec.Version, spec.VersionOwner);
 
     private ItemResult Put(NamespaceState space, in ScheduleSpec spec, string queueName, ChangeAuthor by)
     {
         if (schedules.TryGetSlotByName(NumberOf(space, in spec), out var known)
             && entry.Restrictions.IsUnchecked(schedules[known].Revision))
         {
-            return new ItemResult(ResultCode.Overtaken);
+            return new ItemResult(ResultCode.ChangedConcurrently);
         }
 
         var result = PutDefinition(space, in spec, queueName, by);
@@ -96,7 +97,7 @@ internal sealed partial class ScheduleHandler
         queues.Versions.Record(space, VersionOf(space, in spec), isSubmission: true);
 
         // An unfinished delete has paused the schedule. If this put supersedes it, nothing else would end the pause.
-        if (schedules.TryGetSlotByName(NumberOf(space, in spec), out var slot) && schedules[slot].IsHalfDeleted)
+        if (schedules.TryGetSlotByName(NumberOf(space, in spec), out var slot) && schedules[slot].IsDeleting)
         {
             Resume(slot, catchesUp: false, by);
         }
@@ -132,9 +133,9 @@ internal sealed partial class ScheduleHandler
 
         // From here on the command cannot fail.
         var policy = -1;
-        if (spec.Job.Spec.Policy is { } asked)
+        if (spec.Job.Spec.Policy is { } requested)
         {
-            var isTaken = runs.Policies.TryTake(space.Number, asked, out policy);
+            var isTaken = runs.Policies.TryAcquire(space.Number, requested, out policy);
             Invariant.Holds(isTaken);
         }
 
@@ -172,7 +173,7 @@ internal sealed partial class ScheduleHandler
         if (row.Revision != 0)
         {
             schedules.Disarm(slot);
-            row.KnownMs = KnownAfterPut(in row, spec.Rules);
+            row.PlannedUntilMs = PlannedUntilAfterPut(in row, spec.Rules);
             runs.ReleasePolicy(row.Terms.Policy);
             queues.CountSchedule(row.Terms.Queue, -1);
         }
@@ -199,10 +200,10 @@ internal sealed partial class ScheduleHandler
         row.Terms = RunOptions.Of(in job, queue.Number, policy, entry.HashKey);
         row.SetRules(spec.Rules);
         row.Failures = 0;
-        row.IsExhausted = row.HasStartedAll = row.IsSettling = false;
+        row.IsExhausted = row.HasReachedRunLimit = row.IsSettling = false;
         if (!hasMoved)
         {
-            schedules.ForgetCame(ref row);
+            schedules.ClearFiredRanges(ref row);
         }
 
         if (row.HasFixedDelay)
@@ -216,7 +217,7 @@ internal sealed partial class ScheduleHandler
             firing.ChangeWaiting(slot, spec.Job with { Id = spec.Name });
 
             // Recheck the waiting occurrences, because the new policy may allow more concurrent runs.
-            schedules.Timers.LookAgain(in row);
+            schedules.Timers.Recheck(in row);
         }
 
         schedules.Unplanned.Update(ref row);
@@ -237,7 +238,7 @@ internal sealed partial class ScheduleHandler
         var link = schedules.Calendars[row.Seq];
         if (row.IsPaused)
         {
-            row.IsSettling = !row.IsExhausted && row.KnownMs < link.SplitMs;
+            row.IsSettling = !row.IsExhausted && row.PlannedUntilMs < link.SplitMs;
         }
         else if (row.Armed > 0 && link.Straddles(row.First.FireTimeMs, entry.ClockMs))
         {
@@ -258,10 +259,10 @@ internal sealed partial class ScheduleHandler
         row.MovesOccurrences && rules.MovesOccurrences && schedules.Calendars[row.Seq].TimesHash == rules.TimesHash;
 
     // New fire times apply from now on, or from the start of the pause, but after the occurrences that fired early.
-    private long KnownAfterPut(in ScheduleRow row, in SchedulePolicy rules)
+    private long PlannedUntilAfterPut(in ScheduleRow row, in SchedulePolicy rules)
     {
-        var fromMs = row.IsPaused ? row.KnownMs : entry.ClockMs;
-        return row.IsBackfill || KeepsMovedTimes(in row, in rules) ? row.KnownMs
+        var fromMs = row.IsPaused ? row.PlannedUntilMs : entry.ClockMs;
+        return row.IsBackfill || KeepsMovedTimes(in row, in rules) ? row.PlannedUntilMs
             : rules.HasFixedDelay ? Math.Min(fromMs, entry.ClockMs)
             : Math.Max(fromMs, schedules.History.Of(in row).ProcessedMs);
     }
@@ -275,7 +276,7 @@ internal sealed partial class ScheduleHandler
         {
             TimesHash = rules.TimesHash,
             MovedAfterMs = rules.MovesOccurrences && !row.IsBackfill && isActive ? entry.ClockMs : null,
-            HasFirstTimes = row.Revision == 0,
+            IsFirstDefinition = row.Revision == 0,
         };
         schedules.Calendars.Unlink(in row);
         if (rules.Calendar is { } calendar)

@@ -21,23 +21,23 @@ internal sealed partial class ScheduleHandler(
             return Result.Of(ResultCode.NamespaceNotFound);
         }
 
-        if (!CommandBounds.Hold(change))
+        if (!CommandBounds.IsValid(change))
         {
             return Result.Of(ResultCode.OutOfBounds);
         }
 
-        var answers = new ItemResult[change.Names.Length];
-        for (var i = 0; i < answers.Length; i++)
+        var results = new ItemResult[change.Names.Length];
+        for (var i = 0; i < results.Length; i++)
         {
-            answers[i] = Change(space, change.Names[i].Span, change.Versions.ElementAtOrDefault(i), change);
+            results[i] = Change(space, change.Names[i].Span, change.Versions.ElementAtOrDefault(i), change);
         }
 
-        return new Result(ResultCode.Done, answers, []);
+        return new Result(ResultCode.Done, results, []);
     }
 
     private ItemResult Change(NamespaceState space, ReadOnlySpan<byte> name, long number, ChangeSchedules change)
     {
-        var version = queues.Versions.OfSchedule(space, name, number, change.VersionOwner);
+        var version = queues.Versions.StampForSchedule(space, name, number, change.VersionOwner);
         if (queues.Versions.IsSuperseded(in version))
         {
             return new ItemResult(ResultCode.Superseded);
@@ -46,7 +46,7 @@ internal sealed partial class ScheduleHandler(
         var isKnown = schedules.TryGetSlotByName(JobIds.KeyNumberOf(entry.HashKey, space.Number, name), out var slot);
         if (isKnown && entry.Restrictions.IsUnchecked(schedules[slot].Revision))
         {
-            return new ItemResult(ResultCode.Overtaken);
+            return new ItemResult(ResultCode.ChangedConcurrently);
         }
 
         var capacity = isKnown
@@ -110,7 +110,7 @@ internal sealed partial class ScheduleHandler(
             return 0;
         }
 
-        row.IsPaused = row.IsHalfDeleted = row.IsSettling = false;
+        row.IsPaused = row.IsDeleting = row.IsSettling = false;
         row.Failures = 0;
         schedules.SetNote(slot, "");
         schedules.History.RejectOlderPlans(ref row);
@@ -127,7 +127,7 @@ internal sealed partial class ScheduleHandler(
 
         if (row.Waiting > 0)
         {
-            schedules.Timers.LookAgain(in row);
+            schedules.Timers.Recheck(in row);
         }
 
         schedules.Unplanned.Update(ref row);
@@ -141,7 +141,7 @@ internal sealed partial class ScheduleHandler(
     /// </summary>
     private ItemResult Delete(int slot, bool cancelsAll, ChangeAuthor by)
     {
-        schedules[slot].IsHalfDeleted |= !schedules[slot].IsPaused;
+        schedules[slot].IsDeleting |= !schedules[slot].IsPaused;
         schedules.Pause(slot);
         for (var isFirst = true; schedules[slot] is { Waiting: > 0 } or { Running: > 0 }; isFirst = false)
         {
@@ -152,11 +152,11 @@ internal sealed partial class ScheduleHandler(
 
             if (schedules.Waiting.TryTake(ref schedules[slot], out var waiting))
             {
-                schedules.Waiting.Forget(in waiting);
+                schedules.Waiting.Release(in waiting);
             }
             else
             {
-                LetGo(slot, schedules[slot].OldestRun, cancelsAll);
+                CancelOrDetach(slot, schedules[slot].OldestRun, cancelsAll);
             }
         }
 
@@ -169,16 +169,16 @@ internal sealed partial class ScheduleHandler(
     /// Cancels a run of a deleted schedule. If the run has already started, it is allowed to finish unless isCancelled
     /// is set.
     /// </summary>
-    private void LetGo(int schedule, long run, bool isCancelled)
+    private void CancelOrDetach(int schedule, long run, bool isCancelled)
     {
         entry.Spend(1);
-        var hasBatch = history.Batches.OfRun(run) is not null;
+        var hasBatch = history.Batches.FindByRun(run) is not null;
         if (isCancelled || !(hasBatch || (runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased)))
         {
             firing.Stop(run, isForced: false);
         }
 
-        scheduleRuns.Disown(schedule, run);
+        scheduleRuns.Detach(schedule, run);
     }
 
     /// <summary>

@@ -23,18 +23,20 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     public List<OccurrenceEntry> RecentOf(in ScheduleRow row)
     {
         ref readonly var history = ref Of(in row);
-        var lines = new List<OccurrenceEntry>();
-        for (var i = history.Written - 1; i >= 0 && i >= history.Written - OccurrenceHistory.LinesMax; i--)
+        var entries = new List<OccurrenceEntry>();
+        for (var i = history.Written - 1; i >= 0 && i >= history.Written - OccurrenceHistory.RecentMax; i--)
         {
-            var line = history.Lines[PlaceOf(i)];
-            lines.Add(new OccurrenceEntry(line.Outcome, line.FirstMs, line.LastMs, line.Count, line.IsAtLeast, line.Run)
+            var occurrence = history.Recent[IndexOf(i)];
+            entries.Add(new OccurrenceEntry(
+                occurrence.Outcome, occurrence.FirstMs, occurrence.LastMs, occurrence.Count, occurrence.IsAtLeast,
+                occurrence.Run)
             {
-                State = line.State,
-                RunMs = line.RunMs,
+                State = occurrence.State,
+                RunMs = occurrence.RunMs,
             });
         }
 
-        return lines;
+        return entries;
     }
 
     /// <summary>
@@ -45,16 +47,16 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         row.HasFixedDelay ? entry.ClockMs : Math.Max(entry.ClockMs, Of(in row).ProcessedMs);
 
     /// <summary>Records that an occurrence fired, whatever its outcome.</summary>
-    public void NoteFired(ref ScheduleRow row, in ArmedOccurrence armed)
+    public void RecordFired(ref ScheduleRow row, in ArmedOccurrence armed)
     {
         ref var history = ref Change(ref row);
-        if (history.CameInEra != entry.Era)
+        if (history.FiredInEra != entry.Era)
         {
-            (history.CameBeforeFromMs, history.CameBeforeToMs) = (history.CameFromMs, history.CameToMs);
-            (history.CameInEra, history.CameFromMs) = (entry.Era, armed.FireTimeMs);
+            (history.PreviousFromMs, history.PreviousToMs) = (history.FiredFromMs, history.FiredToMs);
+            (history.FiredInEra, history.FiredFromMs) = (entry.Era, armed.FireTimeMs);
         }
 
-        history.CameToMs = armed.FireTimeMs;
+        history.FiredToMs = armed.FireTimeMs;
         history.ProcessedMs = Math.Max(history.ProcessedMs, armed.FireTimeMs);
         BeginDay(ref row, armed.Day);
         ExpectSuccessSince(ref row, row.MovesOccurrences ? armed.DueMs : armed.FireTimeMs);
@@ -64,8 +66,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     public void AddMerged(ref ScheduleRow row, in SkippedOccurrences merged)
     {
         ref var history = ref Change(ref row);
-        history.CameFromMs = Math.Min(history.CameFromMs, merged.FirstMs);
-        history.CameToMs = Math.Max(history.CameToMs, merged.LastMs);
+        history.FiredFromMs = Math.Min(history.FiredFromMs, merged.FirstMs);
+        history.FiredToMs = Math.Max(history.FiredToMs, merged.LastMs);
         history.ProcessedMs = Math.Max(history.ProcessedMs, merged.LastMs);
         AddSkipped(ref row, ScheduleOutcome.Merged, in merged);
     }
@@ -73,8 +75,8 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     /// <summary>Records an occurrence that has started a run.</summary>
     public void AddRun(ref ScheduleRow row, ScheduleOutcome outcome, in WaitingOccurrence run)
     {
-        AddLine(ref row, outcome, 1, OccurrenceRow.OfRun(outcome, run.FireTimeMs, run.Seq));
-        Change(ref row).Days.Add(run.Side.Terms.Day, DayOutcomeOf(outcome), runs: 1, runMs: 0);
+        AddRecent(ref row, outcome, 1, OccurrenceRow.OfRun(outcome, run.FireTimeMs, run.Seq));
+        Change(ref row).Days.Add(run.OptionRow.Options.Day, DayOutcomeOf(outcome), runs: 1, runMs: 0);
         entry.AddResult((ulong)run.Seq ^ (ulong)outcome);
     }
 
@@ -97,31 +99,31 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     {
         var fireTimeMs = occurrence.FireTimeMs;
         AddSkipped(ref row, outcome, new SkippedOccurrences(fireTimeMs, fireTimeMs, 1, IsAtLeast: false));
-        Change(ref row).Days.Add(occurrence.Side.Terms.Day, DayOutcomeOf(outcome), runs: 0, runMs: 0);
+        Change(ref row).Days.Add(occurrence.OptionRow.Options.Day, DayOutcomeOf(outcome), runs: 0, runMs: 0);
     }
 
     /// <summary>Records the final state and the duration of a run.</summary>
-    public void NoteEnd(ref ScheduleRow row, long run, RunState state, int runMs, int day)
+    public void RecordOutcome(ref ScheduleRow row, long run, RunState state, int runMs, int day)
     {
         ref var history = ref Change(ref row);
         if (state == RunState.Succeeded)
         {
-            (history.SucceededMs, history.AwaitedMs) = (entry.ClockMs, 0);
+            (history.SucceededMs, history.ExpectedSinceMs) = (entry.ClockMs, 0);
             row.Failures = 0;
         }
 
         history.Days.Add(day, DayOutcomeOf(state), runs: 0, runMs);
-        foreach (ref var line in (Span<OccurrenceRow>)history.Lines)
+        foreach (ref var occurrence in (Span<OccurrenceRow>)history.Recent)
         {
-            if (line.Run == run && (state != RunState.Cancelled || line.State == RunState.None))
+            if (occurrence.Run == run && (state != RunState.Cancelled || occurrence.State == RunState.None))
             {
-                line = line.WithEnd(state, runMs);
+                occurrence = occurrence.WithOutcome(state, runMs);
             }
         }
     }
 
     /// <summary>Records that a run has finished, together with its retries and its batch.</summary>
-    public void NoteFinish(ref ScheduleRow row)
+    public void RecordFinish(ref ScheduleRow row)
     {
         Change(ref row).FinishedMs = entry.ClockMs;
         RejectOlderPlans(ref row);
@@ -135,14 +137,14 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     {
         if (row is { HasFixedDelay: true, IsPaused: false })
         {
-            row.KnownMs = Math.Max(row.KnownMs + 1, entry.ClockMs);
+            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs + 1, entry.ClockMs);
         }
     }
 
     /// <summary>Keeps a later change during the cluster's pause from planning times before the creation.</summary>
-    public void NoteCreatedDuringPause(ref ScheduleRow row) => Change(ref row).ProcessedMs = entry.RequestMs;
+    public void RecordCreatedDuringPause(ref ScheduleRow row) => Change(ref row).ProcessedMs = entry.RequestMs;
 
-    public void NoteFailure(ref ScheduleRow row) => Change(ref row).FailedMs = entry.ClockMs;
+    public void RecordFailure(ref ScheduleRow row) => Change(ref row).FailedMs = entry.ClockMs;
 
     /// <summary>
     /// Starts the lateness timer at this occurrence, unless the schedule is already waiting for a success.
@@ -150,14 +152,14 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     public void ExpectSuccessSince(ref ScheduleRow row, long fireTimeMs)
     {
         ref var history = ref Change(ref row);
-        if (history.AwaitedMs == 0)
+        if (history.ExpectedSinceMs == 0)
         {
-            history.AwaitedMs = Math.Max(1, fireTimeMs);
-            history.AfterAwaitedMs = row.First.Seq == 0 ? 0 : row.First.FireTimeMs;
+            history.ExpectedSinceMs = Math.Max(1, fireTimeMs);
+            history.NextExpectedMs = row.First.Seq == 0 ? 0 : row.First.FireTimeMs;
         }
-        else if (history.AfterAwaitedMs == 0)
+        else if (history.NextExpectedMs == 0)
         {
-            history.AfterAwaitedMs = fireTimeMs;
+            history.NextExpectedMs = fireTimeMs;
         }
     }
 
@@ -166,7 +168,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     {
         if (row.History >= 0)
         {
-            _histories[row.History].AwaitedMs = 0;
+            _histories[row.History].ExpectedSinceMs = 0;
         }
     }
 
@@ -179,9 +181,9 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
     /// <summary>Moves the occurrences that have fired but are in the future again to the fired ranges.</summary>
     /// <param name="row">The schedule.</param>
     /// <param name="era">The clock era that the rewind ended.</param>
-    /// <param name="cameToMs">The time up to which the schedule's occurrences were processed in that era.</param>
+    /// <param name="firedToMs">The time up to which the schedule's occurrences were processed in that era.</param>
     /// <param name="fired">Receives the ranges.</param>
-    public void Rewind(in ScheduleRow row, int era, long cameToMs, FiredRanges fired)
+    public void Rewind(in ScheduleRow row, int era, long firedToMs, FiredRanges fired)
     {
         if (row.History < 0)
         {
@@ -189,23 +191,23 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         }
 
         ref var history = ref _histories[row.History];
-        fired.Add(row.Seq, history.CameFromMs, history.CameInEra == era ? cameToMs : history.CameToMs);
-        fired.Add(row.Seq, history.CameBeforeFromMs, history.CameBeforeToMs);
-        history.CameToMs = Math.Min(history.CameToMs, entry.ClockMs);
-        history.CameBeforeToMs = Math.Min(history.CameBeforeToMs, entry.ClockMs);
-        history.AwaitedMs = history.AwaitedMs > entry.ClockMs ? 0 : history.AwaitedMs;
+        fired.Add(row.Seq, history.FiredFromMs, history.FiredInEra == era ? firedToMs : history.FiredToMs);
+        fired.Add(row.Seq, history.PreviousFromMs, history.PreviousToMs);
+        history.FiredToMs = Math.Min(history.FiredToMs, entry.ClockMs);
+        history.PreviousToMs = Math.Min(history.PreviousToMs, entry.ClockMs);
+        history.ExpectedSinceMs = history.ExpectedSinceMs > entry.ClockMs ? 0 : history.ExpectedSinceMs;
         history.MissedDueMs = Math.Min(history.MissedDueMs, entry.ClockMs);
         history.ProcessedMs = Math.Min(history.ProcessedMs, entry.ClockMs);
         history.FinishedMs = Math.Min(history.FinishedMs, entry.ClockMs);
     }
 
     /// <summary>Forgets up to which time the schedule's occurrences have fired.</summary>
-    public void ForgetCame(in ScheduleRow row)
+    public void ClearFiredRanges(in ScheduleRow row)
     {
         if (row.History >= 0)
         {
             ref var history = ref _histories[row.History];
-            (history.CameInEra, history.CameToMs, history.CameBeforeToMs) = (0, long.MinValue, long.MinValue);
+            (history.FiredInEra, history.FiredToMs, history.PreviousToMs) = (0, long.MinValue, long.MinValue);
         }
     }
 
@@ -217,7 +219,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         }
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.Pass(_histories);
+    public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_histories);
 
     public void Dispose() => _histories.Dispose();
 
@@ -230,7 +232,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         var history = row.History;
         if (history >= 0 && _histories[history].Written > 0)
         {
-            ref var last = ref _histories[history].Lines[PlaceOf(_histories[history].Written - 1)];
+            ref var last = ref _histories[history].Recent[IndexOf(_histories[history].Written - 1)];
             if (last.Outcome == outcome)
             {
                 last = last.With(in skipped);
@@ -239,7 +241,7 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
             }
         }
 
-        AddLine(ref row, outcome, skipped.Count, OccurrenceRow.OfSkipped(outcome, in skipped));
+        AddRecent(ref row, outcome, skipped.Count, OccurrenceRow.OfSkipped(outcome, in skipped));
     }
 
     /// <summary>
@@ -277,15 +279,15 @@ internal sealed class ScheduleHistory(ApplyContext entry, EntryReads reads) : ID
         return ref _histories[row.History];
     }
 
-    private void AddLine(ref ScheduleRow row, ScheduleOutcome outcome, int count, OccurrenceRow line)
+    private void AddRecent(ref ScheduleRow row, ScheduleOutcome outcome, int count, OccurrenceRow occurrence)
     {
         ref var history = ref Change(ref row);
-        history.Lines[PlaceOf(history.Written++)] = line;
-        history.Written -= history.Written == 2 * OccurrenceHistory.LinesMax ? OccurrenceHistory.LinesMax : 0;
+        history.Recent[IndexOf(history.Written++)] = occurrence;
+        history.Written -= history.Written == 2 * OccurrenceHistory.RecentMax ? OccurrenceHistory.RecentMax : 0;
         history.Totals[(int)outcome - 1] += count;
     }
 
-    private static int PlaceOf(long line) => (int)(line % OccurrenceHistory.LinesMax);
+    private static int IndexOf(long occurrence) => (int)(occurrence % OccurrenceHistory.RecentMax);
 
     private static DayOutcome DayOutcomeOf(ScheduleOutcome outcome) => outcome switch
     {

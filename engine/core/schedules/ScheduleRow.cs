@@ -22,7 +22,7 @@ internal struct ScheduleRow : IRow
     /// in the timing wheel. With <see cref="MovesOccurrences"/>, it excludes the armed occurrence: it is the last
     /// occurrence that was processed, so that a replan neither repeats nor loses one.
     /// </summary>
-    public long KnownMs;
+    public long PlannedUntilMs;
 
     /// <summary>Occurrences up to this time are skipped, because the schedule was paused.</summary>
     public long PausedUntilMs;
@@ -39,9 +39,10 @@ internal struct ScheduleRow : IRow
     public long OldestRun;
 
     /// <summary>
-    /// Sequence number of the newest outcome. Older outcomes are linked through <see cref="OutcomeRef.Back"/>.
+    /// Sequence number of the newest outcome. Older outcomes are linked through
+    /// <see cref="OutcomeRef.PreviousDistance"/>.
     /// </summary>
-    public long NewestEnd;
+    public long NewestOutcome;
 
     public RunOptions Terms;
     public uint Namespace;
@@ -87,7 +88,7 @@ internal struct ScheduleRow : IRow
     /// <summary>
     /// True if the schedule is paused only because a delete that spans several log entries is in progress.
     /// </summary>
-    public bool IsHalfDeleted;
+    public bool IsDeleting;
 
     /// <summary>
     /// The schedule is paused, and a put waits for the leader to skip the occurrences up to
@@ -99,13 +100,13 @@ internal struct ScheduleRow : IRow
     public bool IsExhausted;
 
     /// <summary>The schedule has reached its run limit.</summary>
-    public bool HasStartedAll;
+    public bool HasReachedRunLimit;
 
     /// <summary>
     /// The index of the needs-planning list that this schedule is on; -1 for none. The lists are indexed by the number
     /// of armed occurrences.
     /// </summary>
-    public sbyte ListedWith;
+    public sbyte UnplannedList;
 
     public readonly int Armed => First.Seq == 0 ? 0 : Second.Seq == 0 ? 1 : 2;
 
@@ -122,7 +123,7 @@ internal struct ScheduleRow : IRow
     /// <summary>The time after which the armed occurrences would be planned again.</summary>
     /// <param name="nowMs">See <see cref="ScheduleHistory.OpenAfterMs"/>.</param>
     public readonly long ArmedAfterMs(long nowMs) =>
-        First.Seq == 0 || MovesOccurrences ? KnownMs : Math.Min(First.FireTimeMs - 1, nowMs);
+        First.Seq == 0 || MovesOccurrences ? PlannedUntilMs : Math.Min(First.FireTimeMs - 1, nowMs);
 
     public readonly bool NeedsOccurrences =>
         (!IsPaused || IsSettling) && !IsExhausted && CanArm && (!IsBackfill || Waiting == 0);
@@ -147,40 +148,40 @@ internal struct ScheduleRow : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Seq);
-        fields.Pass(ref Revision);
-        fields.Pass(ref Name);
-        fields.Pass(ref ContentHash);
-        fields.Pass(ref KnownMs);
-        fields.Pass(ref PausedUntilMs);
+        fields.Serialize(ref Seq);
+        fields.Serialize(ref Revision);
+        fields.Serialize(ref Name);
+        fields.Serialize(ref ContentHash);
+        fields.Serialize(ref PlannedUntilMs);
+        fields.Serialize(ref PausedUntilMs);
         First.SerializeFields(ref fields);
         Second.SerializeFields(ref fields);
-        fields.Pass(ref NewestEnd);
+        fields.Serialize(ref NewestOutcome);
         Terms.SerializeFields(ref fields);
-        fields.Pass(ref Namespace);
-        fields.Pass(ref Priority);
-        fields.Pass(ref History);
-        fields.Pass(ref RunsLeft);
-        fields.Pass(ref MisfireThresholdMs);
-        fields.Pass(ref LateAfterSeconds);
-        fields.Pass(ref ConcurrentMax);
-        fields.Pass(ref Waiting);
-        fields.Pass(ref PauseAfterFailures);
-        fields.Pass(ref Failures);
-        fields.Pass(ref Overlap);
-        fields.Pass(ref IsPaused);
-        fields.Pass(ref CatchesUp);
-        fields.Pass(ref IsBackfill);
-        fields.Pass(ref FixedDelayMs);
-        fields.Pass(ref HasCalendar);
-        fields.Pass(ref MovesOccurrences);
-        fields.Pass(ref IsHalfDeleted);
-        fields.Pass(ref IsSettling);
-        fields.Pass(ref IsExhausted);
-        fields.Pass(ref HasStartedAll);
-        fields.Pass(ref ListedWith);
-        fields.Pass(ref Zones);
-        fields.Pass(ref Bytes);
+        fields.Serialize(ref Namespace);
+        fields.Serialize(ref Priority);
+        fields.Serialize(ref History);
+        fields.Serialize(ref RunsLeft);
+        fields.Serialize(ref MisfireThresholdMs);
+        fields.Serialize(ref LateAfterSeconds);
+        fields.Serialize(ref ConcurrentMax);
+        fields.Serialize(ref Waiting);
+        fields.Serialize(ref PauseAfterFailures);
+        fields.Serialize(ref Failures);
+        fields.Serialize(ref Overlap);
+        fields.Serialize(ref IsPaused);
+        fields.Serialize(ref CatchesUp);
+        fields.Serialize(ref IsBackfill);
+        fields.Serialize(ref FixedDelayMs);
+        fields.Serialize(ref HasCalendar);
+        fields.Serialize(ref MovesOccurrences);
+        fields.Serialize(ref IsDeleting);
+        fields.Serialize(ref IsSettling);
+        fields.Serialize(ref IsExhausted);
+        fields.Serialize(ref HasReachedRunLimit);
+        fields.Serialize(ref UnplannedList);
+        fields.Serialize(ref Zones);
+        fields.Serialize(ref Bytes);
     }
 }
 
@@ -198,10 +199,10 @@ internal struct ArmedOccurrence : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref FireTimeMs);
-        fields.Pass(ref DueMs);
-        fields.Pass(ref Seq);
-        fields.Pass(ref Day);
+        fields.Serialize(ref FireTimeMs);
+        fields.Serialize(ref DueMs);
+        fields.Serialize(ref Seq);
+        fields.Serialize(ref Day);
     }
 }
 
@@ -211,7 +212,7 @@ internal struct ArmedOccurrence : IRow
 internal struct OccurrenceHistory : IRow
 {
     /// <summary>The number of recent occurrences whose outcomes a schedule retains.</summary>
-    public const int LinesMax = 20;
+    public const int RecentMax = 20;
 
     /// <summary>When a run last succeeded, and when a run last failed permanently; 0 for never.</summary>
     public long SucceededMs;
@@ -224,10 +225,10 @@ internal struct OccurrenceHistory : IRow
     /// <summary>
     /// Fire time of the first occurrence since the last successful run; 0 if there is none or the schedule is paused.
     /// </summary>
-    public long AwaitedMs;
+    public long ExpectedSinceMs;
 
-    /// <summary>The occurrence after <see cref="AwaitedMs"/>; 0 while it is not known.</summary>
-    public long AfterAwaitedMs;
+    /// <summary>The occurrence after <see cref="ExpectedSinceMs"/>; 0 while it is not known.</summary>
+    public long NextExpectedMs;
 
     /// <summary>Due time of the most recent catch-up run.</summary>
     public long MissedDueMs;
@@ -239,7 +240,7 @@ internal struct OccurrenceHistory : IRow
     public long ProcessedMs;
 
     /// <summary>
-    /// The number of history rows written, less a multiple of <see cref="LinesMax"/> once the rows are all in use. The
+    /// The number of history rows written, less a multiple of <see cref="RecentMax"/> once the rows are all in use. The
     /// rows form a ring buffer, in which a new row overwrites the oldest.
     /// </summary>
     public int Written;
@@ -249,31 +250,31 @@ internal struct OccurrenceHistory : IRow
     /// range of fire times in that era and in the era before it. After a clock rewind, the schedule skips these ranges
     /// so that no occurrence fires twice.
     /// </summary>
-    public int CameInEra;
+    public int FiredInEra;
 
-    public long CameFromMs;
-    public long CameToMs;
-    public long CameBeforeFromMs;
-    public long CameBeforeToMs;
+    public long FiredFromMs;
+    public long FiredToMs;
+    public long PreviousFromMs;
+    public long PreviousToMs;
 
-    public OccurrenceRows Lines;
+    public OccurrenceRows Recent;
     public ScheduleDays Days;
 
     /// <summary>Totals since the schedule was created, by <see cref="ScheduleOutcome"/> minus 1.</summary>
     public OutcomeTotals Totals;
 
     /// <summary>The median duration of recent successful runs; 0 if there are none.</summary>
-    public readonly int UsualRunMs
+    public readonly int TypicalRunMs
     {
         get
         {
             var count = 0;
-            Span<int> times = stackalloc int[LinesMax];
-            foreach (ref readonly var line in (ReadOnlySpan<OccurrenceRow>)Lines)
+            Span<int> times = stackalloc int[RecentMax];
+            foreach (ref readonly var occurrence in (ReadOnlySpan<OccurrenceRow>)Recent)
             {
-                if (line.State == RunState.Succeeded && line.RunMs > 0)
+                if (occurrence.State == RunState.Succeeded && occurrence.RunMs > 0)
                 {
-                    times[count++] = line.RunMs;
+                    times[count++] = occurrence.RunMs;
                 }
             }
 
@@ -285,32 +286,32 @@ internal struct OccurrenceHistory : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref SucceededMs);
-        fields.Pass(ref FailedMs);
-        fields.Pass(ref FinishedMs);
-        fields.Pass(ref AwaitedMs);
-        fields.Pass(ref AfterAwaitedMs);
-        fields.Pass(ref MissedDueMs);
-        fields.Pass(ref ProcessedMs);
-        fields.Pass(ref CameInEra);
-        fields.Pass(ref CameFromMs);
-        fields.Pass(ref CameToMs);
-        fields.Pass(ref CameBeforeFromMs);
-        fields.Pass(ref CameBeforeToMs);
-        fields.Pass(ref Written);
+        fields.Serialize(ref SucceededMs);
+        fields.Serialize(ref FailedMs);
+        fields.Serialize(ref FinishedMs);
+        fields.Serialize(ref ExpectedSinceMs);
+        fields.Serialize(ref NextExpectedMs);
+        fields.Serialize(ref MissedDueMs);
+        fields.Serialize(ref ProcessedMs);
+        fields.Serialize(ref FiredInEra);
+        fields.Serialize(ref FiredFromMs);
+        fields.Serialize(ref FiredToMs);
+        fields.Serialize(ref PreviousFromMs);
+        fields.Serialize(ref PreviousToMs);
+        fields.Serialize(ref Written);
         Days.SerializeFields(ref fields);
-        foreach (ref var line in (Span<OccurrenceRow>)Lines)
+        foreach (ref var occurrence in (Span<OccurrenceRow>)Recent)
         {
-            fields.Pass(ref line);
+            fields.Serialize(ref occurrence);
         }
 
         foreach (ref var total in (Span<long>)Totals)
         {
-            fields.Pass(ref total);
+            fields.Serialize(ref total);
         }
     }
 
-    [InlineArray(LinesMax)]
+    [InlineArray(RecentMax)]
     internal struct OccurrenceRows
     {
         private OccurrenceRow _first;

@@ -38,7 +38,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         ref readonly var row = ref schedules.Peek(slot);
         if (entry.Restrictions.IsUnchecked(row.Revision))
         {
-            return new ItemResult(ResultCode.Overtaken);
+            return new ItemResult(ResultCode.ChangedConcurrently);
         }
 
         if (!row.HasCapacity)
@@ -64,15 +64,16 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     }
 
     /// <summary>Adds a new run to its schedule's live runs.</summary>
-    /// <param name="side">The slot of the run's side row.</param>
-    public void AddRun(int side) => AddRun(runs.Sides.Peek(side).Schedule, runs.Sides.Peek(side).Seq);
+    /// <param name="optionSlot">The slot of the run's option row.</param>
+    public void AddRun(int optionSlot) =>
+        AddRun(runs.OptionRows.Peek(optionSlot).Schedule, runs.OptionRows.Peek(optionSlot).Seq);
 
     /// <summary>Rebuilds the lists from the runs and batches, after the schedules were read from a snapshot.</summary>
     public void Restore()
     {
-        foreach (var side in runs.Sides.Between(0, runs.Sides.SlotCount))
+        foreach (var optionSlot in runs.OptionRows.Between(0, runs.OptionRows.SlotCount))
         {
-            AddRun(side);
+            AddRun(optionSlot);
         }
 
         foreach (var batch in batches.Index.All)
@@ -85,7 +86,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     /// Handles a finished schedule run. Waiting occurrences may start now, and failures may pause the schedule.
     /// </summary>
     /// <param name="schedule">The run's schedule; 0 for none.</param>
-    public void RunEnded(long schedule, long seq, RunState state)
+    public void OnRunFinished(long schedule, long seq, RunState state)
     {
         if (schedule == 0)
         {
@@ -97,16 +98,16 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         Invariant.Holds(isKnown);
         ref var row = ref schedules[slot];
         RemoveRun(ref row, seq);
-        schedules.History.NoteFinish(ref row);
+        schedules.History.RecordFinish(ref row);
         schedules.Unplanned.Update(ref row);
         if (row.Waiting > 0 || row.IsBackfill)
         {
-            schedules.Timers.LookAgain(in row);
+            schedules.Timers.Recheck(in row);
         }
 
         if (state is RunState.Dead or RunState.Unknown)
         {
-            schedules.History.NoteFailure(ref row);
+            schedules.History.RecordFailure(ref row);
             row.Failures = (short)Math.Min(row.Failures + 1, short.MaxValue);
             if (row.Failures == row.PauseAfterFailures && !row.IsPaused)
             {
@@ -121,50 +122,52 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     /// failure; if it is later cancelled or deleted, it still counts as failed. The daily stats use only a run's first
     /// outcome.
     /// </summary>
-    /// <param name="end">The outcome.</param>
+    /// <param name="outcome">The outcome.</param>
     /// <param name="number">The outcome's cluster-wide sequence number.</param>
-    public void NoteEnd(in OutcomeRecord end, long number)
+    public void RecordOutcome(in OutcomeRecord outcome, long number)
     {
-        if (!schedules.TryGetSlot(end.Schedule, out var slot))
+        if (!schedules.TryGetSlot(outcome.Schedule, out var slot))
         {
-            batches.OfRun(end.Seq)?.Run.StartedMs = entry.ClockMs - end.RunMs;
+            batches.FindByRun(outcome.Seq)?.Run.StartedMs = entry.ClockMs - outcome.RunMs;
             return;
         }
 
-        schedules[slot].NewestEnd = number;
-        var day = runs.TryGetSide(end.Seq, out var side) ? runs.Sides.Peek(side).Terms.Day : 0;
-        if (batches.OfRun(end.Seq) is { } batch)
+        schedules[slot].NewestOutcome = number;
+        var day = runs.TryGetOptionSlot(outcome.Seq, out var optionSlot)
+            ? runs.OptionRows.Peek(optionSlot).Options.Day
+            : 0;
+        if (batches.FindByRun(outcome.Seq) is { } batch)
         {
-            batch.Run.Schedule = end.Schedule;
-            batch.Run.StartedMs = entry.ClockMs - end.RunMs;
+            batch.Run.Schedule = outcome.Schedule;
+            batch.Run.StartedMs = entry.ClockMs - outcome.RunMs;
             batch.Run.Day = day == 0 ? batch.Run.Day : day;
             return;
         }
 
-        schedules.History.NoteEnd(ref schedules[slot], end.Seq, end.State, end.RunMs, day);
+        schedules.History.RecordOutcome(ref schedules[slot], outcome.Seq, outcome.State, outcome.RunMs, day);
     }
 
     /// <summary>
     /// Records the outcomes of schedule runs whose batches have just finished. The same batch can be reported again if
     /// it is reopened and finishes again.
     /// </summary>
-    public void NoteFinishedBatches()
+    public void RecordFinishedBatches()
     {
         while (batches.TryTakeFinishedRun(out var batch))
         {
             schedules.Orphans.Remove(batch.Number);
-            NoteEnd(batch);
+            RecordOutcome(batch);
         }
     }
 
     /// <summary>Detaches a live run from its schedule, which is about to be deleted. The run continues.</summary>
-    public void Disown(int slot, long run)
+    public void Detach(int slot, long run)
     {
-        if (runs.TryGetSide(run, out var side))
+        if (runs.TryGetOptionSlot(run, out var optionSlot))
         {
-            runs.Sides[side].Schedule = 0;
+            runs.OptionRows[optionSlot].Schedule = 0;
         }
-        else if (batches.OfRun(run) is { Run.IsCounted: true } batch)
+        else if (batches.FindByRun(run) is { Run.IsCounted: true } batch)
         {
             (batch.Run.IsCounted, batch.Run.Schedule) = (false, 0);
         }
@@ -178,7 +181,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     }
 
     /// <summary>Lists a requeued run as an orphan if its schedule was deleted and no other has that name.</summary>
-    public void NoteIfOrphan(in JobRecord job)
+    public void RecordIfOrphan(in JobRecord job)
     {
         if (job.Occurrence is { } occurrence && OwnerOf(in job) == 0)
         {
@@ -193,12 +196,12 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         foreach (var run in schedules.Orphans.Of(schedules.Peek(slot).Name))
         {
             entry.Spend(1);
-            var batch = batches.OfRun(run);
+            var batch = batches.FindByRun(run);
             batch?.Run.Day = 0;
-            if (runs.TryGetSide(run, out var side))
+            if (runs.TryGetOptionSlot(run, out var optionSlot))
             {
-                runs.Sides[side].Schedule = schedule;
-                runs.Sides[side].Terms = runs.Sides.Peek(side).Terms with { Day = 0 };
+                runs.OptionRows[optionSlot].Schedule = schedule;
+                runs.OptionRows[optionSlot].Options = runs.OptionRows.Peek(optionSlot).Options with { Day = 0 };
             }
             else
             {
@@ -217,12 +220,13 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
         _ => [row.OldestRun, .. YoungerRunsOf(row.Seq).Select(static run => run.Seq)],
     };
 
-    public bool IsManual(long run) => !runs.TryGetSide(run, out var side) || runs.Sides.Peek(side).Terms.IsManual;
+    public bool IsManual(long run) =>
+        !runs.TryGetOptionSlot(run, out var optionSlot) || runs.OptionRows.Peek(optionSlot).Options.IsManual;
 
     /// <summary>Sequence number of the schedule's newest outcome; 0 for none.</summary>
     /// <param name="schedule">The schedule ID. May be 0 or refer to a deleted schedule.</param>
-    public long NewestEndOf(long schedule) =>
-        schedules.TryGetSlot(schedule, out var slot) ? schedules.Peek(slot).NewestEnd : 0;
+    public long NewestOutcomeOf(long schedule) =>
+        schedules.TryGetSlot(schedule, out var slot) ? schedules.Peek(slot).NewestOutcome : 0;
 
     /// <summary>
     /// How many hours to retain a successful run: three times the interval since the previous success, so that it is
@@ -239,7 +243,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     public long RunningSinceMs(in ScheduleRow row) => row.OldestRun switch
     {
         0 => 0,
-        var run when batches.OfRun(run) is { Run.IsCounted: true } batch => batch.Run.StartedMs,
+        var run when batches.FindByRun(run) is { Run.IsCounted: true } batch => batch.Run.StartedMs,
         var run when runs.TryGetSlot(run, out var slot) && runs[slot].State == RunState.Leased => runs[slot].LeasedMs,
         _ => 0,
     };
@@ -248,7 +252,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
     /// <param name="run">The run.</param>
     /// <param name="failedMs">When its attempt failed.</param>
     /// <param name="waitMs">How long it would wait for the retry.</param>
-    public bool IsOvertaken(long run, long failedMs, long waitMs)
+    public bool IsRetryTooLate(long run, long failedMs, long waitMs)
     {
         var schedule = runs.ScheduleOf(run);
         if (schedule == 0 || !schedules.TryGetSlot(schedule, out var slot))
@@ -263,17 +267,17 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
                 && failedMs + waitMs >= row.First.DueMs;
     }
 
-    private void NoteEnd(BatchState batch)
+    private void RecordOutcome(BatchState batch)
     {
         // Skip an outcome that was already recorded. This happens when a batch was accepted as successful despite dead
         // jobs, and those jobs are later cleaned up.
         ref var run = ref batch.Run;
-        if (!run.IsCounted && run.Recorded == batch.EndOfRun)
+        if (!run.IsCounted && run.Recorded == batch.RunOutcome)
         {
             return;
         }
 
-        run.Recorded = batch.EndOfRun;
+        run.Recorded = batch.RunOutcome;
         if (run.IsCounted)
         {
             run.RunMs = (int)Math.Clamp(entry.ClockMs - run.StartedMs, 0, int.MaxValue);
@@ -281,14 +285,14 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
 
         if (schedules.TryGetSlot(run.Schedule, out var slot))
         {
-            schedules.History.NoteEnd(ref schedules[slot], batch.Number, batch.EndOfRun, run.RunMs, run.Day);
+            schedules.History.RecordOutcome(ref schedules[slot], batch.Number, batch.RunOutcome, run.RunMs, run.Day);
         }
 
         run.Day = 0;
         if (run.IsCounted)
         {
             run.IsCounted = false;
-            RunEnded(run.Schedule, batch.Number, batch.EndOfRun);
+            OnRunFinished(run.Schedule, batch.Number, batch.RunOutcome);
         }
     }
 

@@ -79,18 +79,18 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         ref var row = ref _rows[slot];
         row.Seq = seq;
         row.Name = name;
-        row.KnownMs = spec.BackfillAfterMs ?? _entry.RequestMs;
+        row.PlannedUntilMs = spec.BackfillAfterMs ?? _entry.RequestMs;
         row.IsBackfill = spec.BackfillAfterMs is not null;
         row.IsPaused = spec.IsPaused;
         row.PausedUntilMs = long.MinValue;
         row.Terms.Policy = row.History = -1;
-        row.ListedWith = -1;
-        row.NewestEnd = Changes.NewestEndOf(name);
+        row.UnplannedList = -1;
+        row.NewestOutcome = Changes.NewestOutcomeOf(name);
         _slots.Add(seq, slot);
         _names.Add(name, slot);
         if (_entry.RequestMs > _entry.ClockMs && !row.IsBackfill)
         {
-            History.NoteCreatedDuringPause(ref row);
+            History.RecordCreatedDuringPause(ref row);
         }
 
         return slot;
@@ -156,7 +156,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     public long WriteChange(int slot, ScheduleChangeKind kind, ChangeAuthor by, string note = "")
     {
         ref readonly var row = ref _rows.Peek(slot);
-        var wasPaused = kind == ScheduleChangeKind.Delete ? !row.IsHalfDeleted : kind == ScheduleChangeKind.Resume;
+        var wasPaused = kind == ScheduleChangeKind.Delete ? !row.IsDeleting : kind == ScheduleChangeKind.Resume;
         return row.IsBackfill ? 0 : Changes.Write(in row, kind, by, wasPaused, note);
     }
 
@@ -182,14 +182,14 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
 
         // Replan from the current time, because a new definition may fire before the armed occurrence.
-        row.KnownMs = row.ArmedAfterMs(History.OpenAfterMs(in row));
+        row.PlannedUntilMs = row.ArmedAfterMs(History.OpenAfterMs(in row));
 
         // The schedule's last occurrence may be among the armed ones.
         row.IsExhausted = false;
-        Forget(in row.First);
+        Release(in row.First);
         if (row.Second.Seq != 0)
         {
-            Forget(in row.Second);
+            Release(in row.Second);
         }
 
         row.First = row.Second = default;
@@ -201,7 +201,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         ref var row = ref _rows[slot];
         Disarm(slot);
         Waiting.DropAll(ref row, ScheduleOutcome.DroppedBuffer);
-        row.IsExhausted = row.HasStartedAll = true;
+        row.IsExhausted = row.HasReachedRunLimit = true;
     }
 
     /// <summary>
@@ -220,17 +220,17 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
 
         FiredRanges.Remove(row.Seq, _entry.ClockMs);
-        var cameToMs = row.ArmedAfterMs(long.MaxValue);
+        var firedToMs = row.ArmedAfterMs(long.MaxValue);
         Disarm(slot);
-        row.KnownMs = Math.Min(row.KnownMs, _entry.ClockMs);
+        row.PlannedUntilMs = Math.Min(row.PlannedUntilMs, _entry.ClockMs);
         row.PausedUntilMs = Math.Min(row.PausedUntilMs, _entry.ClockMs);
-        row.IsExhausted = row.HasStartedAll;
+        row.IsExhausted = row.HasReachedRunLimit;
         if (row.MovesOccurrences)
         {
             Calendars[row.Seq] = Calendars[row.Seq].Rewind(_entry.ClockMs);
         }
 
-        History.Rewind(in row, era, cameToMs, FiredRanges);
+        History.Rewind(in row, era, firedToMs, FiredRanges);
         Waiting.RemoveFuture(ref row, FiredRanges);
         Unplanned.Update(ref row);
     }
@@ -238,27 +238,27 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     /// <summary>
     /// Forgets which time ranges have already fired, because they do not apply to the schedule's new definition.
     /// </summary>
-    public void ForgetCame(ref ScheduleRow row)
+    public void ClearFiredRanges(ref ScheduleRow row)
     {
         FiredRanges.Remove(row.Seq, long.MaxValue);
-        History.ForgetCame(in row);
+        History.ClearFiredRanges(in row);
         Waiting.RemoveFuture(ref row, FiredRanges);
     }
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.Pass(_rows, Restore);
+        fields.Serialize(_rows, Restore);
         History.SerializeFields(ref fields);
         Waiting.SerializeFields(ref fields);
         FiredRanges.SerializeFields(ref fields);
         Calendars.SerializeFields(ref fields);
         Orphans.SerializeFields(ref fields);
-        fields.PassMany(
+        fields.SerializeLargeList(
             _notes,
             new(0, ""),
-            static (ref fields, note) => new(fields.Pass(note.Key), fields.Pass(note.Value)),
+            static (ref fields, note) => new(fields.Serialize(note.Key), fields.Serialize(note.Value)),
             note => _notes.Add(note.Key, note.Value));
-        fields.Pass(Timers.Fired);
+        fields.Serialize(Timers.Fired);
     }
 
     public void Dispose()
@@ -292,7 +292,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
     {
         if (row.IsExhausted || row.HasFixedDelay)
         {
-            row.KnownMs = Math.Max(row.KnownMs, _entry.ClockMs);
+            row.PlannedUntilMs = Math.Max(row.PlannedUntilMs, _entry.ClockMs);
         }
 
         if (row.MovesOccurrences)
@@ -301,7 +301,7 @@ internal sealed class ScheduleTable : ISnapshotPart, IDisposable
         }
     }
 
-    private void Forget(in ArmedOccurrence armed)
+    private void Release(in ArmedOccurrence armed)
     {
         _queues.CountDue(armed.DueMs, -1);
         _history.UnpinRecord(armed.Seq);

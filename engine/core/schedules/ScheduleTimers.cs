@@ -40,7 +40,7 @@ internal sealed class ScheduleTimers(ChunkPool pool, RunTable runs)
     }
 
     /// <summary>Queues the schedule to be rechecked on the next time advance.</summary>
-    public void LookAgain(in ScheduleRow row) => Fired.Append(TimerOf(in row, runs.Wheel.Time));
+    public void Recheck(in ScheduleRow row) => Fired.Append(TimerOf(in row, runs.Wheel.Time));
 
     private static Ticket TimerOf(in ScheduleRow row, long dueMs) =>
         Ticket.Create(row.Seq, row.Terms.Queue, dueMs, row.Priority, 0, TicketKind.Schedule, isPlain: false);

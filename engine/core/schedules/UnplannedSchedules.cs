@@ -17,32 +17,32 @@ internal sealed class UnplannedSchedules(ApplyContext entry) : IDisposable
     /// <summary>Adds a schedule to the list if it needs more occurrences, and removes it otherwise.</summary>
     public void Update(ref ScheduleRow row)
     {
-        var with = row.NeedsOccurrences ? row.Armed : -1;
-        if (with == row.ListedWith)
+        var list = row.NeedsOccurrences ? row.Armed : -1;
+        if (list == row.UnplannedList)
         {
             return;
         }
 
-        if (row.ListedWith >= 0)
+        if (row.UnplannedList >= 0)
         {
-            _byArmed[row.ListedWith].Clear(row.Seq);
+            _byArmed[row.UnplannedList].Clear(row.Seq);
         }
 
-        if (with >= 0)
+        if (list >= 0)
         {
-            _byArmed[with].Set(row.Seq);
+            _byArmed[list].Set(row.Seq);
             entry.Effects.NeedsOccurrences = true;
         }
 
-        row.ListedWith = (sbyte)with;
+        row.UnplannedList = (sbyte)list;
     }
 
     /// <summary>Lists a schedule that was read from a snapshot.</summary>
     public void Restore(in ScheduleRow row)
     {
-        if (row.ListedWith >= 0)
+        if (row.UnplannedList >= 0)
         {
-            _byArmed[row.ListedWith].Set(row.Seq);
+            _byArmed[row.UnplannedList].Set(row.Seq);
         }
     }
 

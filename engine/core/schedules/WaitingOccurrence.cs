@@ -7,10 +7,10 @@ namespace Sched.Engine;
 /// limit. Ordered by schedule, due time and fire time.
 /// </summary>
 internal readonly record struct WaitingOccurrence(
-    long Schedule, long FireTimeMs, Ticket Ticket, RunOptionsRow Side, bool IsLate)
+    long Schedule, long FireTimeMs, Ticket Ticket, RunOptionsRow OptionRow, bool IsLate)
     : IComparable<WaitingOccurrence>
 {
-    public long Seq => Side.Seq;
+    public long Seq => OptionRow.Seq;
 
     public static WaitingOccurrence FirstOf(long schedule) => new(schedule, long.MinValue, default, default, false);
 

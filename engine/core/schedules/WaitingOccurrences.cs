@@ -48,16 +48,16 @@ internal sealed class WaitingOccurrences(
     }
 
     /// <summary>Releases the resources of a waiting occurrence that will not run.</summary>
-    public void Forget(in WaitingOccurrence occurrence)
+    public void Release(in WaitingOccurrence occurrence)
     {
         history.UnpinRecord(occurrence.Seq);
-        runs.ReleasePolicy(occurrence.Side.Terms.Policy);
+        runs.ReleasePolicy(occurrence.OptionRow.Options.Policy);
     }
 
     /// <summary>Releases an occurrence that will not run, and records why.</summary>
     public void Drop(ref ScheduleRow row, in WaitingOccurrence occurrence, ScheduleOutcome outcome)
     {
-        Forget(in occurrence);
+        Release(in occurrence);
         outcomes.AddDropped(ref row, outcome, in occurrence);
     }
 
@@ -92,27 +92,28 @@ internal sealed class WaitingOccurrences(
             return;
         }
 
-        var passed = fired.Of(row.Seq, entry.ClockMs);
+        var ranges = fired.Of(row.Seq, entry.ClockMs);
         var afterMs = Math.Max(entry.ClockMs, outcomes.Of(in row).ProcessedMs);
         foreach (var waiting in Of(in row).Where(waiting => waiting.FireTimeMs > afterMs).ToArray())
         {
-            if (!Array.Exists(passed, range => range.Contains(waiting.FireTimeMs)))
+            if (!Array.Exists(ranges, range => range.Contains(waiting.FireTimeMs)))
             {
                 _waiting.Remove(waiting);
                 row.Waiting--;
-                Forget(in waiting);
+                Release(in waiting);
             }
         }
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassMany(_waiting, default, PassWaiting, Restore);
+    public void SerializeFields(ref SnapshotFields fields) =>
+        fields.SerializeLargeList(_waiting, default, SerializeWaiting, Restore);
 
-    private static WaitingOccurrence PassWaiting(ref SnapshotFields fields, WaitingOccurrence waiting) => new(
-        fields.Pass(waiting.Schedule),
-        fields.Pass(waiting.FireTimeMs),
-        fields.Pass(waiting.Ticket),
-        fields.PassRow(waiting.Side),
-        fields.Pass(waiting.IsLate));
+    private static WaitingOccurrence SerializeWaiting(ref SnapshotFields fields, WaitingOccurrence waiting) => new(
+        fields.Serialize(waiting.Schedule),
+        fields.Serialize(waiting.FireTimeMs),
+        fields.Serialize(waiting.Ticket),
+        fields.SerializeRow(waiting.OptionRow),
+        fields.Serialize(waiting.IsLate));
 
     private void Restore(WaitingOccurrence waiting)
     {

@@ -39,7 +39,7 @@ internal sealed class ZoneTable(ApplyContext entry) : ISnapshotPart
     }
 
     /// <summary>Discards an abandoned partial installation.</summary>
-    public void ForgetOldParts()
+    public void RemoveExpiredParts()
     {
         if (entry.ClockMs - _partial.ChangedMs > Limits.ZonePartsKeptMs)
         {
@@ -49,9 +49,9 @@ internal sealed class ZoneTable(ApplyContext entry) : ISnapshotPart
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        File = new ZoneFile(fields.Pass(File.Number), fields.Pass(File.Version), fields.Pass(File.Data));
+        File = new ZoneFile(fields.Serialize(File.Number), fields.Serialize(File.Version), fields.Serialize(File.Data));
         _partial = new PartialFile(
-            fields.Pass(_partial.Hash), fields.Pass(_partial.ChangedMs), fields.Pass(_partial.Data));
+            fields.Serialize(_partial.Hash), fields.Serialize(_partial.ChangedMs), fields.Serialize(_partial.Data));
     }
 
     private Result Install(string version, ReadOnlySpan<byte> data)

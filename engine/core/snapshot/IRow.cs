@@ -25,6 +25,6 @@ internal interface IListRow : IRow
 internal interface IRowFields
 {
     /// <summary>Writes or reads a number, boolean or enum field.</summary>
-    void Pass<T>(ref T field)
+    void Serialize<T>(ref T field)
         where T : unmanaged;
 }

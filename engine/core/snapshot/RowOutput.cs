@@ -19,7 +19,7 @@ internal ref struct RowOutput(Span<byte> capacity) : IRowFields
 
     // Writes a field in native byte order. This is always little-endian in practice, because the ticket list writer
     // rejects big-endian machines.
-    public void Pass<T>(ref T field)
+    public void Serialize<T>(ref T field)
         where T : unmanaged
     {
         MemoryMarshal.Write(_capacity[Written..], in field);
@@ -32,7 +32,7 @@ internal ref struct RowInput(ReadOnlySpan<byte> bytes) : IRowFields
 {
     private ReadOnlySpan<byte> _left = bytes;
 
-    public void Pass<T>(ref T field)
+    public void Serialize<T>(ref T field)
         where T : unmanaged
     {
         if (typeof(T) == typeof(bool))

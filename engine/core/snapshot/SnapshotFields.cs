@@ -8,8 +8,8 @@ using Sched.Wheel;
 namespace Sched.Engine;
 
 /// <summary>
-/// A bidirectional serializer, so that each component lists its fields only once: <c>_last = fields.Pass(_last)</c>
-/// writes the field when a snapshot is taken, and sets it when one is read.
+/// A bidirectional serializer, so that each component lists its fields only once:
+/// <c>_last = fields.Serialize(_last)</c> writes the field when a snapshot is taken, and sets it when one is read.
 /// </summary>
 internal ref struct SnapshotFields
 {
@@ -35,7 +35,7 @@ internal ref struct SnapshotFields
     public bool IsAtEnd => _input.IsAtEnd;
 
     /// <summary>Serializes a number, flag, enum, or unpadded struct of these, at its in-memory size.</summary>
-    public T Pass<T>(T value)
+    public T Serialize<T>(T value)
         where T : unmanaged
     {
         if (IsReading)
@@ -51,7 +51,7 @@ internal ref struct SnapshotFields
         return value;
     }
 
-    public T PassRow<T>(T row)
+    public T SerializeRow<T>(T row)
         where T : unmanaged, IRow
     {
         if (IsReading)
@@ -63,7 +63,7 @@ internal ref struct SnapshotFields
         return row;
     }
 
-    public ReadOnlyMemory<byte> Pass(ReadOnlyMemory<byte> bytes)
+    public ReadOnlyMemory<byte> Serialize(ReadOnlyMemory<byte> bytes)
     {
         if (IsReading)
         {
@@ -75,58 +75,58 @@ internal ref struct SnapshotFields
         return bytes;
     }
 
-    public string Pass(string text)
+    public string Serialize(string text)
     {
         if (IsReading)
         {
             return Encoding.UTF8.GetString(_input.ReadArray());
         }
 
-        Pass(Encoding.UTF8.GetBytes(text).AsMemory());
+        Serialize(Encoding.UTF8.GetBytes(text).AsMemory());
         return text;
     }
 
-    public T[] Pass<T>(T[] values)
-        where T : unmanaged => PassAll(values, default, static (ref fields, value) => fields.Pass(value));
+    public T[] Serialize<T>(T[] values)
+        where T : unmanaged => SerializeList(values, default, static (ref fields, value) => fields.Serialize(value));
 
-    public void Pass<T>(List<T> values)
+    public void Serialize<T>(List<T> values)
         where T : unmanaged =>
-        PassMany(values, default, static (ref fields, value) => fields.Pass(value), values.Add);
+        SerializeLargeList(values, default, static (ref fields, value) => fields.Serialize(value), values.Add);
 
     /// <summary>Serializes a short list: its length, then each item.</summary>
     /// <param name="items">The items to write.</param>
     /// <param name="blank">
-    /// A placeholder item that is given to the pass callback when reading, because no real item exists yet.
+    /// A placeholder item that is given to the callback when reading, because no real item exists yet.
     /// </param>
-    /// <param name="pass">Serializes an item's fields and returns the resulting item.</param>
+    /// <param name="serialize">Serializes an item's fields and returns the resulting item.</param>
     /// <param name="add">
     /// Receives each item read, even during verification, so that duplicate keys are detected.
     /// </param>
-    public void PassAll<T>(IReadOnlyCollection<T> items, T blank, FieldsOf<T> pass, Action<T> add)
+    public void SerializeList<T>(IReadOnlyCollection<T> items, T blank, ItemSerializer<T> serialize, Action<T> add)
     {
         if (!IsReading)
         {
-            Pass(items.Count);
+            Serialize(items.Count);
             foreach (var item in items)
             {
-                pass(ref this, item);
+                serialize(ref this, item);
             }
 
             return;
         }
 
-        var count = Pass(0);
+        var count = Serialize(0);
         Invariant.Holds(count >= 0);
         for (var left = count; left > 0; left--)
         {
-            add(pass(ref this, blank));
+            add(serialize(ref this, blank));
         }
     }
 
-    public T[] PassAll<T>(T[] items, T blank, FieldsOf<T> pass)
+    public T[] SerializeList<T>(T[] items, T blank, ItemSerializer<T> serialize)
     {
         var read = new List<T>();
-        PassAll(items, blank, pass, read.Add);
+        SerializeList(items, blank, serialize, read.Add);
         return IsReading ? [.. read] : items;
     }
 
@@ -134,10 +134,10 @@ internal ref struct SnapshotFields
     /// Serializes a potentially long list. When a snapshot is only being verified, the items are discarded to save
     /// memory.
     /// </summary>
-    public void PassMany<T>(IReadOnlyCollection<T> items, T blank, FieldsOf<T> pass, Action<T> add)
+    public void SerializeLargeList<T>(IReadOnlyCollection<T> items, T blank, ItemSerializer<T> serialize, Action<T> add)
     {
         var isKept = !IsCheck;
-        PassAll(items, blank, pass, item =>
+        SerializeList(items, blank, serialize, item =>
         {
             if (isKept)
             {
@@ -150,23 +150,23 @@ internal ref struct SnapshotFields
     /// Serializes a list of immutable items. Encoding is deferred until the snapshot is written out, so that it does
     /// not delay applying log entries.
     /// </summary>
-    public void PassLater<T>(IEnumerable<T> items, T blank, FieldsOf<T> pass, Action<T> add)
+    public void SerializeDeferred<T>(IEnumerable<T> items, T blank, ItemSerializer<T> serialize, Action<T> add)
     {
         if (IsReading)
         {
-            PassMany([], blank, pass, add);
+            SerializeLargeList([], blank, serialize, add);
             return;
         }
 
-        T[] present = [.. items];
-        var encoded = new Lazy<ReadOnlyMemory<byte>>(() => Encode(present, blank, pass));
+        T[] snapshot = [.. items];
+        var encoded = new Lazy<ReadOnlyMemory<byte>>(() => Encode(snapshot, blank, serialize));
         _output.Add(() => encoded.Value.Length, writer => writer.Write(encoded.Value.Span));
     }
 
     /// <summary>Serializes a table: the row count, then each slot and its row.</summary>
     /// <param name="table">The table, which is pinned when a snapshot is taken.</param>
     /// <param name="added">Called with the slot of each row that was read.</param>
-    public void Pass<T>(PagedTable<T> table, Action<int>? added = null)
+    public void Serialize<T>(PagedTable<T> table, Action<int>? added = null)
         where T : unmanaged, IRow
     {
         if (IsReading)
@@ -184,7 +184,7 @@ internal ref struct SnapshotFields
     /// <param name="table">The table, which is pinned when a snapshot is taken.</param>
     /// <param name="pool">Holds the tickets of the lists.</param>
     /// <param name="added">Called with the slot of each row that was read.</param>
-    public void Pass<T>(PagedTable<T> table, ChunkPool pool, Action<int>? added = null)
+    public void Serialize<T>(PagedTable<T> table, ChunkPool pool, Action<int>? added = null)
         where T : unmanaged, IListRow
     {
         if (IsReading)
@@ -198,9 +198,9 @@ internal ref struct SnapshotFields
         }
     }
 
-    public void Pass(TicketList tickets)
+    public void Serialize(TicketList tickets)
     {
-        var count = Pass(tickets.Count);
+        var count = Serialize(tickets.Count);
         if (IsReading)
         {
             tickets.ReadFrom(ref _input, count);
@@ -211,7 +211,7 @@ internal ref struct SnapshotFields
         }
     }
 
-    public void Pass(SeqBits bits)
+    public void Serialize(SeqBits bits)
     {
         if (IsReading)
         {
@@ -223,7 +223,7 @@ internal ref struct SnapshotFields
         }
     }
 
-    public void Pass(TimingWheel wheel)
+    public void Serialize(TimingWheel wheel)
     {
         if (IsReading)
         {
@@ -236,15 +236,15 @@ internal ref struct SnapshotFields
     }
 
     /// <summary>Encodes a list in snapshot format.</summary>
-    public static ReadOnlyMemory<byte> Encode<T>(T[] items, T blank, FieldsOf<T> pass)
+    public static ReadOnlyMemory<byte> Encode<T>(T[] items, T blank, ItemSerializer<T> serialize)
     {
         var (pieces, output) = (new SnapshotPieces(), new ArrayBufferWriter<byte>());
         var fields = new SnapshotFields(pieces, []);
-        fields.PassAll(items, blank, pass);
+        fields.SerializeList(items, blank, serialize);
         pieces.WriteTo(output);
         return output.WrittenMemory;
     }
 }
 
 /// <summary>Serializes an item's fields and returns the resulting item.</summary>
-internal delegate T FieldsOf<T>(ref SnapshotFields fields, T item);
+internal delegate T ItemSerializer<T>(ref SnapshotFields fields, T item);

@@ -130,7 +130,7 @@ internal static class SnapshotRows
         public void SerializeFields<TFields>(ref TFields fields)
             where TFields : IRowFields, allows ref struct
         {
-            fields.Pass(ref Slot);
+            fields.Serialize(ref Slot);
             Row.SerializeFields(ref fields);
         }
     }

@@ -37,7 +37,7 @@ public record struct Histogram
     /// The upper bound, in ms, of the bucket that contains the given percentile; 0 if there are no samples.
     /// </summary>
     /// <param name="percent">The percentile, for example 50 for the median.</param>
-    public readonly long WithinMs(int percent)
+    public readonly long PercentileMs(int percent)
     {
         var (count, reached) = (Count, 0L);
         for (var i = 0; i < BoundsMs.Length; i++)
@@ -57,18 +57,18 @@ public record struct Histogram
     public override readonly int GetHashCode() => Sum.GetHashCode();
 
     /// <param name="ms">The duration in ms, which selects the bucket.</param>
-    /// <param name="time">The same duration, in the unit that <see cref="Sum"/> uses.</param>
-    /// <param name="times">The number of samples with this duration.</param>
-    internal void Add(long ms, long time, int times = 1)
+    /// <param name="duration">The same duration, in the unit that <see cref="Sum"/> uses.</param>
+    /// <param name="samples">The number of samples with this duration.</param>
+    internal void Add(long ms, long duration, int samples = 1)
     {
-        var group = 0;
-        while (group < BoundsMs.Length && ms > BoundsMs[group])
+        var bucket = 0;
+        while (bucket < BoundsMs.Length && ms > BoundsMs[bucket])
         {
-            group++;
+            bucket++;
         }
 
-        _counts[group] += times;
-        Sum = Math.Min(Sum, long.MaxValue - (time * times)) + (time * times);
+        _counts[bucket] += samples;
+        Sum = Math.Min(Sum, long.MaxValue - (duration * samples)) + (duration * samples);
     }
 }
 

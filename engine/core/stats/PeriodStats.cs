@@ -11,7 +11,7 @@ public sealed record PeriodStats(JobStats Sum, WorkCounts[] Quarters)
 
     // The continuation bit of the varint encoding (seven bits per byte, low bits first). Varints are used because most
     // values are zero.
-    private const int MoreFollows = 0x80;
+    private const int ContinuationBit = 0x80;
 
     /// <summary>Decodes the stats of a queue or namespace. The store has already verified the bytes.</summary>
     public static PeriodStats Read(ReadOnlySpan<byte> data)
@@ -49,9 +49,9 @@ public sealed record PeriodStats(JobStats Sum, WorkCounts[] Quarters)
         foreach (var number in numbers)
         {
             var left = (ulong)number;
-            for (; left >= MoreFollows; left >>= 7)
+            for (; left >= ContinuationBit; left >>= 7)
             {
-                data.Add((byte)(left | MoreFollows));
+                data.Add((byte)(left | ContinuationBit));
             }
 
             data.Add((byte)left);
@@ -67,8 +67,8 @@ public sealed record PeriodStats(JobStats Sum, WorkCounts[] Quarters)
         {
             var next = data[0];
             data = data[1..];
-            number |= (ulong)(next & (MoreFollows - 1)) << shift;
-            if (next < MoreFollows)
+            number |= (ulong)(next & (ContinuationBit - 1)) << shift;
+            if (next < ContinuationBit)
             {
                 return (long)number;
             }

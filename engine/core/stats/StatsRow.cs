@@ -13,7 +13,7 @@ internal struct StatsRow : IRow
     public const int QuartersPerDay = 96;
 
     /// <summary>The quarter hour being recorded, numbered from 1 at the epoch; 0 if the row is unused.</summary>
-    public long Place;
+    public long QuarterNumber;
 
     /// <summary>When the first sample was recorded.</summary>
     public long SinceMs;
@@ -27,7 +27,7 @@ internal struct StatsRow : IRow
     public JobStats AtDay;
     public QuarterHourCounts AtQuarters;
 
-    public readonly long Quarter => Place - 1;
+    public readonly long Quarter => QuarterNumber - 1;
 
     public readonly int Hour => (int)(Quarter / PeriodStats.QuartersPerHour);
 
@@ -65,8 +65,8 @@ internal struct StatsRow : IRow
     /// <summary>Starts collecting stats for a quarter hour, and also for its hour and day if those are new.</summary>
     public void Begin(long quarter)
     {
-        var (hour, day, next) = (Hour, Day, Place == 0 ? 0 : QuarterInHour + 1);
-        Place = quarter + 1;
+        var (hour, day, next) = (Hour, Day, QuarterNumber == 0 ? 0 : QuarterInHour + 1);
+        QuarterNumber = quarter + 1;
         if (Hour != hour)
         {
             AtLastHour = Hour == hour + 1 ? AtHour : Now;
@@ -84,14 +84,14 @@ internal struct StatsRow : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Place);
-        fields.Pass(ref SinceMs);
-        fields.Pass(ref SucceededMs);
-        fields.Pass(ref Now);
-        fields.Pass(ref AtHour);
-        fields.Pass(ref AtLastHour);
-        fields.Pass(ref AtDay);
-        fields.Pass(ref AtQuarters);
+        fields.Serialize(ref QuarterNumber);
+        fields.Serialize(ref SinceMs);
+        fields.Serialize(ref SucceededMs);
+        fields.Serialize(ref Now);
+        fields.Serialize(ref AtHour);
+        fields.Serialize(ref AtLastHour);
+        fields.Serialize(ref AtDay);
+        fields.Serialize(ref AtQuarters);
     }
 }
 

@@ -37,7 +37,7 @@ internal sealed class StatsTable(ApplyContext entry, EntryReads reads, PeriodOwn
         }
     }
 
-    public StatsView Show(uint owner)
+    public StatsView ViewOf(uint owner)
     {
         var slot = (int)owner - 1;
         if (!IsInUse(slot))
@@ -69,11 +69,11 @@ internal sealed class StatsTable(ApplyContext entry, EntryReads reads, PeriodOwn
         }
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.Pass(_rows);
+    public void SerializeFields(ref SnapshotFields fields) => fields.Serialize(_rows);
 
     public void Dispose() => _rows.Dispose();
 
-    private bool IsInUse(int slot) => slot < _rows.SlotCount && _rows.Peek(slot).Place > 0;
+    private bool IsInUse(int slot) => slot < _rows.SlotCount && _rows.Peek(slot).QuarterNumber > 0;
 
     private void Close(uint owner, long quarter)
     {

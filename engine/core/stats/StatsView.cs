@@ -11,7 +11,7 @@ public readonly record struct StatsView(long SinceMs, long SucceededMs, JobStats
     /// The mean duration of successful runs, in microseconds: recent if available, otherwise all-time. 0 if none has
     /// succeeded.
     /// </summary>
-    public long UsualRunUs => MeanOf(Recent.RunTimes) is > 0 and var recent ? recent : MeanOf(Total.RunTimes);
+    public long TypicalRunUs => MeanOf(Recent.RunTimes) is > 0 and var recent ? recent : MeanOf(Total.RunTimes);
 
     private static long MeanOf(in Histogram times) => times.Count == 0 ? 0 : Math.Max(1, times.Sum / times.Count);
 }

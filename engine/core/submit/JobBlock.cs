@@ -16,7 +16,7 @@ public sealed class JobBlock
     public const int PartJobs = 256;
 
     public const int HashBytes = sizeof(ulong);
-    public const int LaterBytes = sizeof(uint);
+    public const int DueOffsetBytes = sizeof(uint);
     public const int LengthBytes = sizeof(ushort);
 
     // Cached Spec.Body and Spec.Bytes. Reading them through the property would copy the whole struct for each job.
@@ -46,7 +46,7 @@ public sealed class JobBlock
     public required ReadOnlyMemory<byte> Hashes { get; init; }
 
     /// <summary>Each job's offset from <see cref="DueMs"/> in ms, 4 bytes per job; empty if all are zero.</summary>
-    public ReadOnlyMemory<byte> Later { get; init; }
+    public ReadOnlyMemory<byte> DueOffsets { get; init; }
 
     /// <summary>The length of each job's body suffix (the part after the common prefix), 2 bytes per job.</summary>
     public required ReadOnlyMemory<byte> Lengths { get; init; }
@@ -60,7 +60,7 @@ public sealed class JobBlock
     /// The number of job IDs that the block reserves: the job count rounded up to a multiple of PartJobs, the size of
     /// the store's ID groups.
     /// </summary>
-    public int IdsTaken => Parts * PartJobs;
+    public int ReservedIds => Parts * PartJobs;
 
     /// <summary>
     /// The total size of the jobs in bytes. The shared fields are counted once per job, because the store may keep a
@@ -74,12 +74,12 @@ public sealed class JobBlock
     public int Position => (int)(IdLow & ((1 << JobIds.PositionBits) - 1));
 
     // The start offset of each body, plus the end offset of the last.
-    private int[] Starts => _starts ??= AddUp();
+    private int[] Starts => _starts ??= ComputeStarts();
 
     public ulong HashAt(int i) => BinaryPrimitives.ReadUInt64LittleEndian(Hashes.Span[(i * HashBytes)..]);
 
-    public uint LaterAt(int i) =>
-        Later.IsEmpty ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(Later.Span[(i * LaterBytes)..]);
+    public uint DueOffsetAt(int i) =>
+        DueOffsets.IsEmpty ? 0 : BinaryPrimitives.ReadUInt32LittleEndian(DueOffsets.Span[(i * DueOffsetBytes)..]);
 
     public byte[] IdAt(int i) => JobIds.TextOf(IdHigh, IdLow + (uint)i);
 
@@ -99,13 +99,13 @@ public sealed class JobBlock
     }
 
     /// <summary>A job's body suffix: the bytes after the common prefix in <see cref="Spec"/>.</summary>
-    public ReadOnlySpan<byte> OwnBodyAt(int i) => Bodies.Span[Starts[i]..Starts[i + 1]];
+    public ReadOnlySpan<byte> BodySuffixAt(int i) => Bodies.Span[Starts[i]..Starts[i + 1]];
 
     public NewJob JobAt(int i) => new()
     {
         Id = IdAt(i),
         ContentHash = HashAt(i),
-        DueMs = DueMs + LaterAt(i),
+        DueMs = DueMs + DueOffsetAt(i),
         DueIsDelay = DueIsDelay,
         Spec = SpecAt(i),
     };
@@ -118,7 +118,7 @@ public sealed class JobBlock
         DueIsDelay = DueIsDelay,
         Spec = Spec,
         Hashes = Hashes.Slice(start * HashBytes, count * HashBytes),
-        Later = Later.IsEmpty ? default : Later.Slice(start * LaterBytes, count * LaterBytes),
+        DueOffsets = DueOffsets.IsEmpty ? default : DueOffsets.Slice(start * DueOffsetBytes, count * DueOffsetBytes),
         Lengths = Lengths.Slice(start * LengthBytes, count * LengthBytes),
         Bodies = Bodies[Starts[start]..Starts[start + count]],
     };
@@ -129,10 +129,10 @@ public sealed class JobBlock
         && Position + Count <= 1 << JobIds.PositionBits
         && Hashes.Length == Count * HashBytes
         && Lengths.Length == Count * LengthBytes
-        && (Later.IsEmpty || Later.Length == Count * LaterBytes)
+        && (DueOffsets.IsEmpty || DueOffsets.Length == Count * DueOffsetBytes)
         && Starts[^1] == Bodies.Length;
 
-    private int[] AddUp()
+    private int[] ComputeStarts()
     {
         var starts = new int[Count + 1];
         for (var i = 0; i < Count; i++)

@@ -75,16 +75,16 @@ public static class JobIds
     /// Whether an ID belongs to a series of consecutive IDs. If so, incrementing <paramref name="low"/> gives the
     /// following IDs in the series.
     /// </summary>
-    public static bool IsOfSeries(ReadOnlySpan<byte> id, out ulong high, out ulong low) =>
+    public static bool IsInSeries(ReadOnlySpan<byte> id, out ulong high, out ulong low) =>
         TryParseUuid(id, out high, out low) && (high & 0xFFFF) == SeriesMark;
 
     /// <summary>A follow-up's ID. It is deterministic, so that a retried submission creates no duplicate.</summary>
-    public static byte[] TextOfFollowUp(HashKey key, in FollowUp owed)
+    public static byte[] FollowUpIdOf(HashKey key, in FollowUp followUp)
     {
         Span<byte> message = stackalloc byte[17];
-        BinaryPrimitives.WriteInt64LittleEndian(message, owed.Seq);
-        BinaryPrimitives.WriteInt64LittleEndian(message[8..], owed.Number);
-        message[16] = (byte)owed.Kind;
+        BinaryPrimitives.WriteInt64LittleEndian(message, followUp.Seq);
+        BinaryPrimitives.WriteInt64LittleEndian(message[8..], followUp.Number);
+        message[16] = (byte)followUp.Kind;
         var (low, high) = SipHash.Hash128(key, message);
 
         // A version 8, variant 10 UUID, like all server-generated IDs.
@@ -126,11 +126,11 @@ public static class JobIds
     public static NameKey KeyOf(HashKey key, uint namespaceNumber, ulong high, ulong low)
     {
         const ulong positions = (1 << PositionBits) - 1;
-        var isOfSeries = (high & 0xFFFF) == SeriesMark;
+        var isInSeries = (high & 0xFFFF) == SeriesMark;
         Span<byte> uuid = stackalloc byte[16];
         BinaryPrimitives.WriteUInt64BigEndian(uuid, high);
-        BinaryPrimitives.WriteUInt64BigEndian(uuid[8..], isOfSeries ? low & ~positions : low);
-        if (!isOfSeries)
+        BinaryPrimitives.WriteUInt64BigEndian(uuid[8..], isInSeries ? low & ~positions : low);
+        if (!isInSeries)
         {
             return NameKeyOf(key, namespaceNumber, UuidKind, uuid);
         }

@@ -12,11 +12,11 @@ internal readonly record struct KeyTerms(ulong Bits)
 
     public UniqueScope Scope => (UniqueScope)(Bits & ScopeMask);
 
-    /// <summary>The low 62 bits of the owner, which are all that <see cref="YieldsTo"/> compares.</summary>
+    /// <summary>The low 62 bits of the owner, which are all that <see cref="MayBeChangedBy"/> compares.</summary>
     public long Owner => (long)(Bits >> ScopeBits);
 
     public static KeyTerms Of(UniqueRule rule) => new(((ulong)rule.Owner << ScopeBits) | (ulong)rule.Scope);
 
     /// <summary>Whether a caller with this <see cref="UniqueRule.Owner"/> may replace or cancel the job.</summary>
-    public bool YieldsTo(long owner) => owner == 0 || (ulong)owner << ScopeBits == (Bits & ~ScopeMask);
+    public bool MayBeChangedBy(long owner) => owner == 0 || (ulong)owner << ScopeBits == (Bits & ~ScopeMask);
 }

@@ -9,13 +9,13 @@ internal sealed class RunFactory(
     RunTable runs,
     QueueTable queues,
     ReadyRuns ready,
-    RunTransitions moves,
+    RunTransitions transitions,
     UniqueKeys uniqueKeys,
-    JobMutationHandler changes)
+    JobMutationHandler mutations)
 {
     public ItemResult Accept(
         QueueState queue,
-        in NewJob asked,
+        in NewJob request,
         OccurrenceRef? occurrence,
         long dueMs,
         NameKey key,
@@ -25,30 +25,30 @@ internal sealed class RunFactory(
         var job = new JobRecord
         {
             Seq = runs.NextSeq(),
-            Id = asked.Id,
+            Id = request.Id,
             Namespace = queue.Namespace,
             Queue = queue.Number,
             DueMs = dueMs,
-            DueIsDelay = asked.DueIsDelay && asked.DueMs > 0,
+            DueIsDelay = request.DueIsDelay && request.DueMs > 0,
             SubmittedMs = entry.RequestMs,
             Spec = claim.InheritedOwner == 0
-                ? asked.Spec
-                : asked.Spec with { Unique = asked.Spec.Unique! with { Owner = claim.InheritedOwner } },
+                ? request.Spec
+                : request.Spec with { Unique = request.Spec.Unique! with { Owner = claim.InheritedOwner } },
             Occurrence = occurrence,
         };
         reads.Put(in job);
-        if (!asked.Id.IsEmpty)
+        if (!request.Id.IsEmpty)
         {
-            var id = JobIds.IsUuid(asked.Id.Span) ? default : asked.Id;
-            reads.Put(new NameRecord { Key = key, Seq = job.Seq, ContentHash = asked.ContentHash, Id = id });
+            var id = JobIds.IsUuid(request.Id.Span) ? default : request.Id;
+            reads.Put(new NameRecord { Key = key, Seq = job.Seq, ContentHash = request.ContentHash, Id = id });
         }
 
         if (claim.Replaced > 0)
         {
-            changes.Replace(claim.Replaced, job.Seq);
+            mutations.Replace(claim.Replaced, job.Seq);
         }
 
-        return Begin(queue, in job, policy, in claim, asked.Follows);
+        return Begin(queue, in job, policy, in claim, request.Follows);
     }
 
     public ItemResult[] Accept(QueueState queue, JobBlock jobs, NameKey firstName, int policy)
@@ -64,45 +64,45 @@ internal sealed class RunFactory(
             Jobs = jobs,
         };
         reads.Put(in block);
-        var answers = new ItemResult[jobs.Count];
+        var results = new ItemResult[jobs.Count];
         if (jobs.Spec.IsPlain && block.DueMs > entry.RequestMs)
         {
-            BeginPlain(queue, jobs, block.DueMs, answers);
-            return answers;
+            BeginPlain(queue, jobs, block.DueMs, results);
+            return results;
         }
 
-        for (var i = 0; i < answers.Length; i++)
+        for (var i = 0; i < results.Length; i++)
         {
             // Each job holds a reference to the policy. The caller already added the first job's reference.
             if (i > 0 && policy >= 0)
             {
-                runs.Policies.Take(policy);
+                runs.Policies.Acquire(policy);
             }
 
             var (job, seq) = (block.HeadAt(i), runs.NextSeq());
             Invariant.Holds(job.Seq == seq);
-            answers[i] = Begin(queue, in job, policy);
+            results[i] = Begin(queue, in job, policy);
         }
 
-        return answers;
+        return results;
     }
 
     // A faster version of Begin for jobs that have no special options and are not yet due. It avoids building a record
     // for each job.
-    private void BeginPlain(QueueState queue, JobBlock jobs, long firstDueMs, ItemResult[] answers)
+    private void BeginPlain(QueueState queue, JobBlock jobs, long firstDueMs, ItemResult[] results)
     {
         var (space, priority) = (queues.SpaceOf(queue.Number), jobs.Spec.Priority);
         var basis = jobs.DueIsDelay ? DueTimeBase.Delay : DueTimeBase.Date;
-        for (var i = 0; i < answers.Length; i++)
+        for (var i = 0; i < results.Length; i++)
         {
-            var (seq, dueMs) = (runs.NextSeq(), firstDueMs + jobs.LaterAt(i));
+            var (seq, dueMs) = (runs.NextSeq(), firstDueMs + jobs.DueOffsetAt(i));
             var sizeClass = Ticket.SizeClassOf(jobs.BytesAt(i));
-            runs.BeginLife(seq);
+            runs.MarkLive(seq);
             space.CountJob(sizeClass, 1);
             queues.CountScheduled(queue, dueMs, 1);
             var ticket = Ticket.Create(seq, queue.Number, dueMs, priority, sizeClass, TicketKind.Job, isPlain: true);
             runs.Wheel.Insert(ticket.With(basis));
-            answers[i] = new ItemResult(ResultCode.Done, seq, RunState.Scheduled, DueMs: dueMs);
+            results[i] = new ItemResult(ResultCode.Done, seq, RunState.Scheduled, DueMs: dueMs);
         }
     }
 
@@ -111,12 +111,12 @@ internal sealed class RunFactory(
         QueueState queue, in JobRecord job, int policy, in KeyClaim claim = default, FollowUp? follows = null)
     {
         var ticket = job.Ticket;
-        moves.BeginLife(in job, queue, policy);
-        uniqueKeys.Take(in job, in claim);
+        transitions.MarkLive(in job, queue, policy);
+        uniqueKeys.Acquire(in job, in claim);
         runs.StartDeadlines.Arm(ticket, job.Spec.StartDeadlineMs);
         if (follows is not null && queue.BlockedKeys > 0)
         {
-            moves.PassBlockingRun(queue, job.Seq, follows);
+            transitions.BypassBlockingRun(queue, job.Seq, follows);
         }
 
         if (job.DueMs > entry.RequestMs)
@@ -134,7 +134,7 @@ internal sealed class RunFactory(
             // the same key, which this job must not overtake.
             var slot = runs.AddRow(ticket.At(entry.RequestMs), RunState.Scheduled);
             runs.Change(slot).DelayEra = entry.Era;
-            moves.PutInPlace(slot);
+            transitions.Enqueue(slot);
             return new ItemResult(ResultCode.Done, job.Seq, RunState.Scheduled, DueMs: job.DueMs);
         }
 

@@ -7,18 +7,18 @@ internal sealed partial class SubmitHandler
 {
     /// <summary>Submits a block of jobs as a whole. If that is not possible, submits the jobs one by one.</summary>
     public Result Submit(SubmitBlock submit) =>
-        TryAccept(submit) is { } answers ? new Result(ResultCode.Done, answers, []) : Submit(submit.Split());
+        TryAccept(submit) is { } results ? new Result(ResultCode.Done, results, []) : Submit(submit.Split());
 
     // Accepts the whole block, or returns null without changing any state.
     private ItemResult[]? TryAccept(SubmitBlock submit)
     {
         var (jobs, policy) = (submit.Jobs, -1);
-        if (!CommandBounds.Hold(jobs)
+        if (!CommandBounds.IsValid(jobs)
             || !queues.TryFindNamespace(submit.Namespace, out var space)
             || !HasCapacityFor(space, jobs)
-            || lookup.IsAnyKnown(space.Number, jobs, out var firstName)
+            || lookup.IsAnyIdInUse(space.Number, jobs, out var firstName)
             || queues.FindOrCreate(space, submit.Queue, out var queue) != ResultCode.Done
-            || (jobs.Spec.Policy is { } rules && !runs.Policies.TryTake(space.Number, rules, out policy)))
+            || (jobs.Spec.Policy is { } requested && !runs.Policies.TryAcquire(space.Number, requested, out policy)))
         {
             return null;
         }
@@ -33,7 +33,7 @@ internal sealed partial class SubmitHandler
         for (var i = 0; i < jobs.Count; i++)
         {
             bytes += 1L << Ticket.SizeClassOf(jobs.BytesAt(i));
-            lastMs = Math.Max(lastMs, jobs.LaterAt(i));
+            lastMs = Math.Max(lastMs, jobs.DueOffsetAt(i));
         }
 
         return jobs.DueMs is >= 0 and <= Limits.DueMsMax

@@ -22,25 +22,25 @@ internal sealed partial class SubmitHandler(
 
     public Result Submit(SubmitJobs submit)
     {
-        var answers = new ItemResult[submit.Jobs.Length];
+        var results = new ItemResult[submit.Jobs.Length];
         queues.TryFindNamespace(submit.Namespace, out var space);
         var isLimited = false;
-        for (var i = 0; i < answers.Length; i++)
+        for (var i = 0; i < results.Length; i++)
         {
             CurrentItem = i;
-            ref readonly var asked = ref submit.Jobs[i];
-            var earlier = isLimited ? SubmitOrder.RejectionOf(submit, answers.AsSpan(0, i), i) : ResultCode.Done;
-            answers[i] = asked.Follows is { } followUp
-                ? SubmitFollowUp(space, in asked, submit.Queues[asked.Queue], followUp)
-                : Submit(space, in asked, submit.Queues[asked.Queue], earlier);
-            isLimited |= SubmitOrder.IsLimit(answers[i].Code);
+            ref readonly var request = ref submit.Jobs[i];
+            var earlier = isLimited ? SubmitOrder.RejectionOf(submit, results.AsSpan(0, i), i) : ResultCode.Done;
+            results[i] = request.Follows is { } followUp
+                ? SubmitFollowUp(space, in request, submit.Queues[request.Queue], followUp)
+                : Submit(space, in request, submit.Queues[request.Queue], earlier);
+            isLimited |= SubmitOrder.IsLimit(results[i].Code);
         }
 
-        return new Result(ResultCode.Done, answers, []);
+        return new Result(ResultCode.Done, results, []);
     }
 
     // Submits a follow-up job and removes it from the list of pending follow-ups, even if the submission is rejected.
-    private ItemResult SubmitFollowUp(NamespaceState? space, in NewJob asked, string queueName, FollowUp followUp)
+    private ItemResult SubmitFollowUp(NamespaceState? space, in NewJob request, string queueName, FollowUp followUp)
     {
         if (!history.TakeFollowUp(followUp))
         {
@@ -49,14 +49,14 @@ internal sealed partial class SubmitHandler(
 
         // The parent's batch, if any, already counted this follow-up when the parent finished. Below, either add the
         // job to the batch or undo that count.
-        var batch = followUp.IsOfBatch ? null : history.Batches.BatchOf(followUp.Seq);
+        var batch = followUp.IsForBatch ? null : history.Batches.BatchOf(followUp.Seq);
         var result = batch?.Stage == BatchStage.Cancelled
             ? new ItemResult(ResultCode.FollowUpGone)
-            : Submit(space, asked with { Batch = default }, queueName, ResultCode.Done);
+            : Submit(space, request with { Batch = default }, queueName, ResultCode.Done);
         var isRejected = RejectedFollowUp.IsRejection(result.Code);
         if (isRejected)
         {
-            history.NoteRejected(followUp, result.Code);
+            history.RecordRejection(followUp, result.Code);
         }
 
         if (batch is not null && result.Code == ResultCode.Done)
@@ -66,33 +66,35 @@ internal sealed partial class SubmitHandler(
         else if (batch is not null)
         {
             history.Batches.Withdraw(batch, isRejected);
-            scheduleRuns.NoteFinishedBatches();
+            scheduleRuns.RecordFinishedBatches();
         }
 
         return result;
     }
 
-    private ItemResult Submit(NamespaceState? space, in NewJob asked, string queueName, ResultCode earlier)
+    private ItemResult Submit(NamespaceState? space, in NewJob request, string queueName, ResultCode earlier)
     {
         if (space is null)
         {
             return new ItemResult(ResultCode.NamespaceNotFound);
         }
 
-        if (!CommandBounds.Hold(in asked))
+        if (!CommandBounds.IsValid(in request))
         {
             return new ItemResult(ResultCode.OutOfBounds);
         }
 
-        var batch = asked.Batch.IsEmpty ? null : history.Batches.Index.Find(space.Number, asked.Batch.Span);
+        var batch = request.Batch.IsEmpty ? null : history.Batches.Index.Find(space.Number, request.Batch.Span);
         var key = default(NameKey);
-        var isSuperseded = asked.Spec.Unique is not null && queues.Versions.IsSuperseded(VersionOf(space, in asked));
-        if (!asked.Id.IsEmpty)
+        var isSuperseded = request.Spec.Unique is not null
+            && queues.Versions.IsSuperseded(VersionOf(space, in request));
+        if (!request.Id.IsEmpty)
         {
-            key = JobIds.KeyOf(entry.HashKey, space.Number, asked.Id.Span);
-            if (lookup.TryFindByName(key, asked.Id.Span, out var name) && lookup.TryShowTaken(name.Seq, out var old))
+            key = JobIds.KeyOf(entry.HashKey, space.Number, request.Id.Span);
+            if (lookup.TryFindByName(key, request.Id.Span, out var name)
+                && lookup.TryGetReservedResult(name.Seq, out var old))
             {
-                var isSame = name.ContentHash == asked.ContentHash
+                var isSame = name.ContentHash == request.ContentHash
                     && (batch is null || history.Batches.BatchOf(name.Seq) == batch);
                 if (isSame || !isSuperseded)
                 {
@@ -106,35 +108,37 @@ internal sealed partial class SubmitHandler(
             return new ItemResult(ResultCode.Superseded);
         }
 
-        if (!asked.Batch.IsEmpty && CapacityIn(batch) is not ResultCode.Done and var closed)
+        if (!request.Batch.IsEmpty && CapacityIn(batch) is not ResultCode.Done and var closed)
         {
             return new ItemResult(closed);
         }
 
-        return earlier == ResultCode.Done ? SubmitNew(space, in asked, queueName, key, batch) : new ItemResult(earlier);
+        return earlier == ResultCode.Done
+            ? SubmitNew(space, in request, queueName, key, batch)
+            : new ItemResult(earlier);
     }
 
     private ItemResult SubmitNew(
-        NamespaceState space, in NewJob asked, string queueName, NameKey key, BatchState? batch)
+        NamespaceState space, in NewJob request, string queueName, NameKey key, BatchState? batch)
     {
-        var dueMs = entry.DueOf(asked.DueMs, asked.DueIsDelay);
+        var dueMs = entry.DueOf(request.DueMs, request.DueIsDelay);
         if (dueMs > Limits.DueMsMax)
         {
             return new ItemResult(ResultCode.DueOutOfRange);
         }
 
         // Follow-ups skip the quota check, because a follow-up takes over the quota that its parent job used.
-        var version = VersionOf(space, in asked);
-        var conflict = uniqueKeys.Check(space.Number, asked.Spec.Unique, out var claim);
-        if (asked.Follows is null
-            && CapacityFor(space, in asked, in version, claim.Replaced) is not ResultCode.Done and var full)
+        var version = VersionOf(space, in request);
+        var conflict = uniqueKeys.Check(space.Number, request.Spec.Unique, out var claim);
+        if (request.Follows is null
+            && CapacityFor(space, in request, in version, claim.Replaced) is not ResultCode.Done and var full)
         {
             return new ItemResult(full);
         }
 
         OccurrenceRef? occurrence = null;
-        if (!asked.Schedule.IsEmpty
-            && scheduleRuns.CheckManualRun(space.Number, asked.Schedule, out occurrence) is { } busy)
+        if (!request.Schedule.IsEmpty
+            && scheduleRuns.CheckManualRun(space.Number, request.Schedule, out occurrence) is { } busy)
         {
             return busy;
         }
@@ -144,39 +148,39 @@ internal sealed partial class SubmitHandler(
             return rejection;
         }
 
-        if (claim.Replaced > 0 && IsProtected(history.Batches.BatchOf(claim.Replaced), asked.Follows))
+        if (claim.Replaced > 0 && IsProtected(history.Batches.BatchOf(claim.Replaced), request.Follows))
         {
             return new ItemResult(ResultCode.CommandRoleRequired);
         }
 
-        var found = queues.FindOrCreate(space, queueName, out var queue);
-        if (found != ResultCode.Done)
+        var code = queues.FindOrCreate(space, queueName, out var queue);
+        if (code != ResultCode.Done)
         {
-            return new ItemResult(found);
+            return new ItemResult(code);
         }
 
         var policy = -1;
-        if (asked.Spec.Policy is { } rules && !runs.Policies.TryTake(space.Number, rules, out policy))
+        if (request.Spec.Policy is { } requested && !runs.Policies.TryAcquire(space.Number, requested, out policy))
         {
             return new ItemResult(ResultCode.TooManyPolicies);
         }
 
         // From here on the item cannot fail.
         queues.Versions.Record(space, in version, isSubmission: false);
-        if (asked.Follows is null)
+        if (request.Follows is null)
         {
             space.CountSubmits(entry.SteadyMs);
         }
 
         if (batch is null)
         {
-            return runFactory.Accept(queues[queue], in asked, occurrence, dueMs, key, policy, in claim);
+            return runFactory.Accept(queues[queue], in request, occurrence, dueMs, key, policy, in claim);
         }
 
         // Count the new job in the batch before creating it. It may replace the batch's last unfinished job (same
         // unique key), and the batch must not complete at that moment.
         history.Batches.Expect(batch);
-        var result = runFactory.Accept(queues[queue], in asked, occurrence, dueMs, key, policy, in claim);
+        var result = runFactory.Accept(queues[queue], in request, occurrence, dueMs, key, policy, in claim);
         history.Batches.AddJob(batch, result.Seq, queues[queue].Name, isFollowUp: false);
         return result;
     }
@@ -190,22 +194,25 @@ internal sealed partial class SubmitHandler(
     {
         null => ResultCode.BatchNotFound,
         _ when entry.Restrictions.IsUnchecked(batch.Number) => ResultCode.BatchNotFound,
-        { TakesJobs: false } => ResultCode.BatchDone,
+        { AcceptsJobs: false } => ResultCode.BatchDone,
         { Members: >= Limits.JobsPerBatch } => ResultCode.BatchFull,
         _ => ResultCode.Done,
     };
 
     // A job takes over the quota of the job that it replaces. That job has a unique key, and therefore an options row.
-    private ResultCode CapacityFor(NamespaceState space, in NewJob asked, in VersionStamp version, long replaced)
+    private ResultCode CapacityFor(NamespaceState space, in NewJob request, in VersionStamp version, long replaced)
     {
-        var bytes = (1L << asked.Spec.SizeClass) + (queues.Versions.IsNew(in version) ? Limits.VersionBytes : 0);
+        var bytes = (1L << request.Spec.SizeClass) + (queues.Versions.IsNew(in version) ? Limits.VersionBytes : 0);
         var code = runs.IsFull ? ResultCode.TooManyJobs
-            : replaced > 0 && runs.TryGetSide(replaced, out var side)
-                ? space.CapacityForChange(bytes - (1L << runs.Sides.Peek(side).Terms.SizeClass), entry.SteadyMs)
+            : replaced > 0 && runs.TryGetOptionSlot(replaced, out var optionSlot)
+                ? space.CapacityForChange(
+                    bytes - (1L << runs.OptionRows.Peek(optionSlot).Options.SizeClass), entry.SteadyMs)
             : space.CapacityForSubmit(1, bytes, entry.SteadyMs);
         return code == ResultCode.Done ? queues.Versions.CapacityForRow(space, in version) : code;
     }
 
-    private VersionStamp VersionOf(NamespaceState space, in NewJob asked) =>
-        asked.Spec.Unique is { } rule ? queues.Versions.OfKey(space, rule.Key.Span, rule.Version, rule.Owner) : default;
+    private VersionStamp VersionOf(NamespaceState space, in NewJob request) =>
+        request.Spec.Unique is { } rule
+            ? queues.Versions.StampForKey(space, rule.Key.Span, rule.Version, rule.Owner)
+            : default;
 }

@@ -20,22 +20,22 @@ internal sealed class UniqueKeyTakeovers
     private readonly SortedDictionary<long, UniqueKeyTakeover> _byOlder = [];
     private readonly SortedDictionary<long, long> _olderByNewer = [];
 
-    public bool TryFindNewer(long older, out UniqueKeyTakeover found) => _byOlder.TryGetValue(older, out found);
+    public bool TryFindNewer(long older, out UniqueKeyTakeover takeover) => _byOlder.TryGetValue(older, out takeover);
 
-    public bool TryFindOlder(long newer, out UniqueKeyTakeover found)
+    public bool TryFindOlder(long newer, out UniqueKeyTakeover takeover)
     {
-        found = default;
-        return _olderByNewer.TryGetValue(newer, out var older) && _byOlder.TryGetValue(older, out found);
+        takeover = default;
+        return _olderByNewer.TryGetValue(newer, out var older) && _byOlder.TryGetValue(older, out takeover);
     }
 
     /// <summary>Whether a run must wait for an older run to finish.</summary>
-    public bool MustWait(long seq) => TryFindOlder(seq, out var found) && found.MustWait;
+    public bool MustWait(long seq) => TryFindOlder(seq, out var takeover) && takeover.MustWait;
 
-    public void Set(in UniqueKeyTakeover succession)
+    public void Set(in UniqueKeyTakeover takeover)
     {
-        Remove(succession.Older);
-        _byOlder.Add(succession.Older, succession);
-        _olderByNewer[succession.Newer] = succession.Older;
+        Remove(takeover.Older);
+        _byOlder.Add(takeover.Older, takeover);
+        _olderByNewer[takeover.Newer] = takeover.Older;
     }
 
     public void Remove(long older)
@@ -46,14 +46,14 @@ internal sealed class UniqueKeyTakeovers
         }
     }
 
-    public void SerializeFields(ref SnapshotFields fields) => fields.PassAll(
+    public void SerializeFields(ref SnapshotFields fields) => fields.SerializeList(
         _byOlder.Values,
         default,
         static (ref fields, each) => new UniqueKeyTakeover(
-            fields.Pass(each.Older),
-            fields.Pass(each.Newer),
-            fields.Pass(each.MustWait),
-            fields.Pass(each.Key),
-            fields.Pass(each.Terms)),
+            fields.Serialize(each.Older),
+            fields.Serialize(each.Newer),
+            fields.Serialize(each.MustWait),
+            fields.Serialize(each.Key),
+            fields.Serialize(each.Terms)),
         each => Set(in each));
 }

@@ -18,14 +18,14 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
             return null;
         }
 
-        var result = lookup.Show(last);
+        var result = lookup.ResultOf(last);
         var isLeased = result.State == RunState.Leased;
         var isReplacing = rule.OnConflict is UniqueConflict.Replace or UniqueConflict.Latest;
 
         // A job that has released its key, or is being cancelled, holds the key against nobody.
         var isReleased = terms.Scope == UniqueScope.WhilePending;
         var isFree = isLeased && (isReleased || result.IsCancelling);
-        if (isReplacing && !isFree && !terms.YieldsTo(rule.Owner))
+        if (isReplacing && !isFree && !terms.MayBeChangedBy(rule.Owner))
         {
             return new ItemResult(ResultCode.NotYourKey);
         }
@@ -41,8 +41,8 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
         {
             // The new job replaces the existing one. If the existing job was blocked by a running job, so is the new
             // one.
-            runs.Successions.TryFindOlder(last, out var place);
-            claim = new KeyClaim(place.Older, place.Terms, place.MustWait, inheritedOwner, Replaced: last);
+            runs.KeyTakeovers.TryFindOlder(last, out var takeover);
+            claim = new KeyClaim(takeover.Older, takeover.Terms, takeover.MustWait, inheritedOwner, Replaced: last);
             return null;
         }
 
@@ -59,7 +59,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
         job.Spec.Unique is { } rule && TryFindHolder(job.Namespace, rule.Key.Span, out _, out _);
 
     /// <summary>Assigns the unique key to a job that has just become live.</summary>
-    public void Take(in JobRecord job, in KeyClaim claim = default)
+    public void Acquire(in JobRecord job, in KeyClaim claim = default)
     {
         if (job.Spec.Unique is not { } rule)
         {
@@ -70,7 +70,7 @@ internal sealed class UniqueKeys(ApplyContext entry, EntryReads reads, RunTable 
         reads.Put(new NameRecord { Key = key, Seq = job.Seq, ContentHash = KeyTerms.Of(rule).Bits });
         if (claim.Running > 0)
         {
-            runs.Successions.Set(new UniqueKeyTakeover(claim.Running, job.Seq, claim.MustWait, key, claim.Terms));
+            runs.KeyTakeovers.Set(new UniqueKeyTakeover(claim.Running, job.Seq, claim.MustWait, key, claim.Terms));
         }
     }
 

@@ -19,7 +19,7 @@ internal sealed class ClockRewinder(
 
     // Runs that the rewind moved from Ready back to Scheduled and that have no row to record it. Only needed during the
     // scan after a rewind.
-    private SeqBits _waitAgain = new();
+    private SeqBits _rescheduled = new();
 
     // These four fields describe the current rewind: its size in ms, the clock era that it ended, and the first and
     // last run sequence numbers of that era.
@@ -42,9 +42,9 @@ internal sealed class ClockRewinder(
     /// became ready before the rewind and the scan has not reached it yet.
     /// </summary>
     public bool IsStillReady(in Ticket run) =>
-        _firedLeft > 0 && run.Seq <= _lastSeq && run.Due <= _firedToMs && !_waitAgain[run.Seq];
+        _firedLeft > 0 && run.Seq <= _lastSeq && run.Due <= _firedToMs && !_rescheduled[run.Seq];
 
-    /// <summary>Starts the scan after a rewind. Call <see cref="Settle"/> until it finishes.</summary>
+    /// <summary>Starts the scan after a rewind. Call <see cref="ContinueScan"/> until it finishes.</summary>
     /// <param name="byMs">How far the clock was rewound.</param>
     /// <param name="ended">The clock era before the rewind, and the sequence number of that era's first run.</param>
     public void Begin(long byMs, (int Era, long FirstSeq) ended)
@@ -52,32 +52,32 @@ internal sealed class ClockRewinder(
         Invariant.Holds(!IsUnfinished);
         (_byMs, (_era, _firstSeq), _lastSeq) = (byMs, ended, runs.LastSeq);
         var fired = new TicketList(pool);
-        ready.TakeOut(fired);
+        ready.Drain(fired);
         (_firedLeft, _firedToMs) = (fired.Count, runs.Wheel.Time);
         runs.Wheel.Rewind(Math.Min(runs.Wheel.Time, entry.ClockMs), fired);
         _nextSchedule = 0;
 
         // Runs behind the head of an ordered key are put back at once, so that no new run can get between them.
         var ordered = new TicketList(pool);
-        ready.TakeOutOrdered(ordered);
+        ready.DrainOrdered(ordered);
         var noLongerDue = new List<long>();
         while (ordered.Count > 0)
         {
             var ticket = ordered.RemoveFirst();
-            if (runs.IsReadyFor(in ticket) && ready.IsBehindHead(in ticket) && !PutFiredBack(in ticket))
+            if (runs.IsReadyFor(in ticket) && ready.IsBehindHead(in ticket) && !ReinsertFired(in ticket))
             {
                 noLongerDue.Add(ticket.Seq);
             }
         }
 
-        noLongerDue.ForEach(seq => ready.GiveUpPlace(seq, isForced: false));
+        noLongerDue.ForEach(seq => ready.ReleaseHead(seq, isForced: false));
     }
 
     /// <summary>
     /// Continues the scan of tickets and schedules after a rewind. Returns false if this log entry's work budget ran
     /// out before the scan finished.
     /// </summary>
-    public bool Settle()
+    public bool ContinueScan()
     {
         while (runs.Wheel.IsDisplaced)
         {
@@ -93,16 +93,16 @@ internal sealed class ClockRewinder(
                 continue;
             }
 
-            if (runs.IsReadyFor(in ticket) && !PutFiredBack(in ticket))
+            if (runs.IsReadyFor(in ticket) && !ReinsertFired(in ticket))
             {
-                ready.GiveUpPlace(ticket.Seq, isForced: false);
+                ready.ReleaseHead(ticket.Seq, isForced: false);
             }
 
             _firedLeft--;
             if (_firedLeft == 0)
             {
-                _waitAgain.Dispose();
-                _waitAgain = new SeqBits();
+                _rescheduled.Dispose();
+                _rescheduled = new SeqBits();
             }
         }
 
@@ -111,17 +111,17 @@ internal sealed class ClockRewinder(
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _byMs = fields.Pass(_byMs);
-        _era = fields.Pass(_era);
-        _firstSeq = fields.Pass(_firstSeq);
-        _lastSeq = fields.Pass(_lastSeq);
-        _firedLeft = fields.Pass(_firedLeft);
-        _firedToMs = fields.Pass(_firedToMs);
-        _nextSchedule = fields.Pass(_nextSchedule);
-        fields.Pass(_waitAgain);
+        _byMs = fields.Serialize(_byMs);
+        _era = fields.Serialize(_era);
+        _firstSeq = fields.Serialize(_firstSeq);
+        _lastSeq = fields.Serialize(_lastSeq);
+        _firedLeft = fields.Serialize(_firedLeft);
+        _firedToMs = fields.Serialize(_firedToMs);
+        _nextSchedule = fields.Serialize(_nextSchedule);
+        fields.Serialize(_rescheduled);
     }
 
-    public void Dispose() => _waitAgain.Dispose();
+    public void Dispose() => _rescheduled.Dispose();
 
     private bool PlanSchedules()
     {
@@ -144,7 +144,7 @@ internal sealed class ClockRewinder(
     }
 
     // Returns whether the run is still ready.
-    private bool PutFiredBack(in Ticket ticket)
+    private bool ReinsertFired(in Ticket ticket)
     {
         var queue = queues[ticket.Queue];
         if (ticket.Due <= entry.ClockMs)
@@ -154,7 +154,7 @@ internal sealed class ClockRewinder(
         }
 
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
-        if (hasRow ? runs[slot].DelayEra == RunRow.AtOnce || runs[slot].DelayEra == _era : StaysReady(in ticket))
+        if (hasRow ? runs[slot].DelayEra == RunRow.Immediate || runs[slot].DelayEra == _era : StaysReady(in ticket))
         {
             // The run's due time moves back with the clock, so add a row to override the stale time in its stored
             // record. A plain run submitted without a delay needs no row, because it is ready regardless of that time.
@@ -165,7 +165,7 @@ internal sealed class ClockRewinder(
 
             if (hasRow)
             {
-                MoveRow(slot, ticket.Due);
+                RewindRow(slot, ticket.Due);
             }
 
             ready.PutBack(queue, ticket.At(Math.Max(0, ticket.Due - _byMs)));
@@ -192,23 +192,23 @@ internal sealed class ClockRewinder(
         }
         else
         {
-            _waitAgain.Set(ticket.Seq);
+            _rescheduled.Set(ticket.Seq);
         }
 
         runs.Wheel.PutBack(in waiting);
         return false;
     }
 
-    private bool StaysReady(in Ticket ticket) => ticket.Basis == DueTimeBase.Now || IsWrongDelay(in ticket);
+    private bool StaysReady(in Ticket ticket) => ticket.Basis == DueTimeBase.Now || IsDelayInRewoundEra(in ticket);
 
-    private bool IsWrongDelay(in Ticket ticket) =>
+    private bool IsDelayInRewoundEra(in Ticket ticket) =>
         ticket.Basis == DueTimeBase.Delay && ticket.Seq >= _firstSeq && ticket.Seq <= _lastSeq;
 
     private void PutBack(in Ticket ticket)
     {
         if (ticket.Kind is TicketKind.Job or TicketKind.Retry)
         {
-            if (!TryMoveDelay(in ticket))
+            if (!TryRewindDelay(in ticket))
             {
                 runs.Wheel.PutBack(in ticket);
             }
@@ -227,11 +227,11 @@ internal sealed class ClockRewinder(
     /// Moves a run's due time back by the size of the rewind if it was computed from a delay while the clock was wrong.
     /// Otherwise returns false.
     /// </summary>
-    private bool TryMoveDelay(in Ticket ticket)
+    private bool TryRewindDelay(in Ticket ticket)
     {
         var hasRow = runs.TryGetSlot(ticket.Seq, out var slot);
         if (!runs.Live[ticket.Seq] || ticket.Due == Ticket.DueMax
-            || !(hasRow ? runs[slot].DelayEra == _era && runs.IsWaitingFor(in ticket) : IsWrongDelay(in ticket)))
+            || !(hasRow ? runs[slot].DelayEra == _era && runs.IsWaitingFor(in ticket) : IsDelayInRewoundEra(in ticket)))
         {
             return false;
         }
@@ -239,7 +239,7 @@ internal sealed class ClockRewinder(
         var queue = queues[ticket.Queue];
         queues.CountScheduled(queue, ticket.Due, -1);
         slot = hasRow ? slot : runs.AddRow(in ticket, RunState.Scheduled);
-        MoveRow(slot, ticket.Due);
+        RewindRow(slot, ticket.Due);
         var moved = runs[slot].Ticket;
         if (moved.Due > runs.Wheel.Time)
         {
@@ -255,14 +255,14 @@ internal sealed class ClockRewinder(
         return true;
     }
 
-    private void MoveRow(int slot, long dueMs)
+    private void RewindRow(int slot, long dueMs)
     {
         ref var row = ref runs.Change(slot);
         row.DueMs = Math.Max(0, dueMs - _byMs);
         row.FirstDueMs = Math.Min(row.FirstDueMs, row.DueMs);
 
         // Tag the delay with the new era, in case the clock is still wrong and is rewound again.
-        row.DelayEra = row.DelayEra == RunRow.AtOnce ? RunRow.AtOnce : entry.Era;
+        row.DelayEra = row.DelayEra == RunRow.Immediate ? RunRow.Immediate : entry.Era;
         runs.StartDeadlines.Arm(slot);
     }
 }

@@ -37,7 +37,7 @@ internal sealed class TimeAdvanceHandler(
 
     public Result Advance(AdvanceTime advance)
     {
-        if (!clockRewinder.Settle())
+        if (!clockRewinder.ContinueScan())
         {
             return Result.Of(ResultCode.Partial, runs.Wheel.Time);
         }
@@ -52,7 +52,7 @@ internal sealed class TimeAdvanceHandler(
         }
 
         var isDone = runs.Wheel.Time == target && Array.TrueForAll(parts, static part => part.DoDueWork());
-        history.ForgetPayloads(runs.Wheel.Time - fromMs);
+        history.PurgePayloads(runs.Wheel.Time - fromMs);
         Array.ForEach(cleanups, static cleanup => cleanup());
         return Result.Of(isDone ? ResultCode.Done : ResultCode.Partial, runs.Wheel.Time);
     }
@@ -69,9 +69,9 @@ internal sealed class TimeAdvanceHandler(
     /// Rewinds the clock. Idempotent. Returns Partial while time-driven work is pending; the command must then be
     /// proposed again.
     /// </summary>
-    public Result Rewind(RewindTime back)
+    public Result Rewind(RewindTime rewind)
     {
-        if (back.Number != entry.Rewinds || back.ByMs <= 0 || back.ByMs > entry.ClockMs)
+        if (rewind.Number != entry.Rewinds || rewind.ByMs <= 0 || rewind.ByMs > entry.ClockMs)
         {
             return Result.Of(ResultCode.StepRejected, entry.ClockMs);
         }
@@ -82,10 +82,10 @@ internal sealed class TimeAdvanceHandler(
         }
 
         var ended = (entry.Era, entry.EraFirstSeq);
-        entry.Rewind(back.ByMs, runs.LastSeq, history.LastOutcome);
-        clockRewinder.Begin(back.ByMs, ended);
-        history.BeginPart();
-        clockRewinder.Settle();
+        entry.Rewind(rewind.ByMs, runs.LastSeq, history.LastOutcome);
+        clockRewinder.Begin(rewind.ByMs, ended);
+        history.BeginSegment();
+        clockRewinder.ContinueScan();
         return Result.Of(ResultCode.Done, entry.ClockMs);
     }
 }

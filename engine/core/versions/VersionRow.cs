@@ -20,11 +20,11 @@ internal struct VersionRow : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Name);
-        fields.Pass(ref Version);
-        fields.Pass(ref ExpiresMs);
-        fields.Pass(ref Namespace);
-        fields.Pass(ref Previous);
-        fields.Pass(ref Next);
+        fields.Serialize(ref Name);
+        fields.Serialize(ref Version);
+        fields.Serialize(ref ExpiresMs);
+        fields.Serialize(ref Namespace);
+        fields.Serialize(ref Previous);
+        fields.Serialize(ref Next);
     }
 }

@@ -14,11 +14,11 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     private int _oldest = -1;
     private int _newest = -1;
 
-    public VersionStamp OfKey(NamespaceState space, ReadOnlySpan<byte> key, long version, long owner) =>
-        Of(space, isSchedule: false, key, version, owner);
+    public VersionStamp StampForKey(NamespaceState space, ReadOnlySpan<byte> key, long version, long owner) =>
+        CreateStamp(space, isSchedule: false, key, version, owner);
 
-    public VersionStamp OfSchedule(NamespaceState space, ReadOnlySpan<byte> name, long version, long owner) =>
-        Of(space, isSchedule: true, name, version, owner);
+    public VersionStamp StampForSchedule(NamespaceState space, ReadOnlySpan<byte> name, long version, long owner) =>
+        CreateStamp(space, isSchedule: true, name, version, owner);
 
     public bool IsSuperseded(in VersionStamp stamp) =>
         _slots.TryGet(stamp.Name, out var slot) && _rows.Peek(slot).Version >= stamp.Version;
@@ -49,7 +49,7 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     public ResultCode CapacityForRow(NamespaceState space, in VersionStamp stamp, bool isRemoval = false) =>
         !IsNew(in stamp) ? ResultCode.Done
         : _rows.Count >= Limits.JobsMax ? ResultCode.TooManyJobs
-        : space.Versions >= space.MayHave.Versions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
+        : space.Versions >= space.Quotas.Versions * (isRemoval ? 2 : 1) ? ResultCode.VersionQuota
         : ResultCode.Done;
 
     /// <summary>Records the version of an operation that was applied. Does nothing if it has no version.</summary>
@@ -88,7 +88,7 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         Link(_newest, slot);
         _newest = slot;
         Index(slot);
-        entry.ToggleFact(FactOf(slot));
+        entry.ToggleStateHash(HashOf(slot));
     }
 
     public void RemoveExpired(int countMax = ExpiredPerEntry)
@@ -101,9 +101,9 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
 
     public void SerializeFields(ref SnapshotFields fields)
     {
-        _oldest = fields.Pass(_oldest);
-        _newest = fields.Pass(_newest);
-        fields.Pass(_rows, Index);
+        _oldest = fields.Serialize(_oldest);
+        _newest = fields.Serialize(_newest);
+        fields.Serialize(_rows, Index);
     }
 
     public void Dispose()
@@ -112,7 +112,8 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         _slots.Dispose();
     }
 
-    private VersionStamp Of(NamespaceState space, bool isSchedule, ReadOnlySpan<byte> name, long version, long owner) =>
+    private VersionStamp CreateStamp(
+        NamespaceState space, bool isSchedule, ReadOnlySpan<byte> name, long version, long owner) =>
         version == 0
             ? default
             : new VersionStamp(JobIds.VersionNameOf(entry.HashKey, space.Number, isSchedule, owner, name), version);
@@ -127,7 +128,7 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
     private void Remove(int slot)
     {
         var row = _rows.Peek(slot);
-        entry.ToggleFact(FactOf(slot));
+        entry.ToggleStateHash(HashOf(slot));
         Link(row.Previous, row.Next);
         _slots.Remove(row.Name);
         _rows.Remove(slot);
@@ -141,5 +142,5 @@ internal sealed class VersionTable(ApplyContext entry, QueueTable queues) : ISna
         (next < 0 ? ref _newest : ref _rows[next].Previous) = previous;
     }
 
-    private ulong FactOf(int slot) => HashMixer.Chain((ulong)_rows.Peek(slot).Name, (ulong)_rows.Peek(slot).Version);
+    private ulong HashOf(int slot) => HashMixer.Chain((ulong)_rows.Peek(slot).Name, (ulong)_rows.Peek(slot).Version);
 }

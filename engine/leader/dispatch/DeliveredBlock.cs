@@ -28,7 +28,7 @@ public sealed record DeliveredBlock(
     /// Splits a redelivered block into parts no larger than a normal grant, because workers reject oversized messages.
     /// A first delivery is returned whole.
     /// </summary>
-    public IEnumerable<DeliveredBlock> InParts()
+    public IEnumerable<DeliveredBlock> Split()
     {
         if (!FirstToken.IsNone)
         {

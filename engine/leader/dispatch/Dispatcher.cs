@@ -11,10 +11,10 @@ namespace Sched.Leader;
 internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOptions options)
     : ILeaderPart, ICommandSource
 {
-    // When a log entry advances time, the dispatcher assumes that JobsGuessed jobs become ready in each of the next
+    // When a log entry advances time, the dispatcher assumes that JobsEstimated jobs become ready in each of the next
     // queues due, up to NextQueuesMax queues. Any further jobs are granted in the following entry.
     private const int NextQueuesMax = 64;
-    private const int JobsGuessed = Limits.RunsPerGrant;
+    private const int JobsEstimated = Limits.RunsPerGrant;
 
     private readonly Dictionary<uint, LiveSession> _sessions = [];
     private readonly Dictionary<uint, QueueDemand> _demands = [];
@@ -22,7 +22,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
 
     // The queues that may have ready jobs. They are served round-robin by namespace, then by queue within a namespace.
     private readonly RoundRobinQueue<uint, QueueDemand> _hot = new();
-    private TaskCompletionSource? _quiet;
+    private TaskCompletionSource? _idle;
 
     /// <summary>Queues that have waiting sessions and may have ready jobs.</summary>
     public IEnumerable<uint> HotQueues => _hot.Select(static demand => demand.Queue);
@@ -30,8 +30,8 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
     public bool HasHotQueues => _hot.Count > 0;
 
     /// <summary>Completes when no queue has both ready jobs and worker sessions waiting for them.</summary>
-    public Task WhenQuietAsync() =>
-        HasHotQueues ? (_quiet ??= new TaskCompletionSource()).Task : Task.CompletedTask;
+    public Task WhenIdleAsync() =>
+        HasHotQueues ? (_idle ??= new TaskCompletionSource()).Task : Task.CompletedTask;
 
     // Clear leftover state: a connection may have been added after the previous term ended.
     public void Begin(in TermStart start) => End();
@@ -42,7 +42,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
         _demands.Clear();
         _demandsByName.Clear();
         _hot.Clear();
-        NoteQuiet();
+        SignalIfIdle();
     }
 
     /// <summary>
@@ -57,7 +57,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
             {
                 var demand = DemandOf(queue);
                 demand.Add(session);
-                Heat(demand);
+                MarkHot(demand);
             }
         }
 
@@ -86,7 +86,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
         if (_demands.Count == 0)
         {
             _hot.Clear();
-            NoteQuiet();
+            SignalIfIdle();
         }
     }
 
@@ -114,7 +114,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
         {
             if (_demands.TryGetValue(queue, out var demand))
             {
-                Heat(demand);
+                MarkHot(demand);
             }
         }
     }
@@ -123,7 +123,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
     /// Retries dispatching. Call this every second, because a worker whose grants were throttled becomes eligible again
     /// without any event. See <see cref="SessionQueries.HasRunsFor"/>.
     /// </summary>
-    public void LookAgain()
+    public void Recheck()
     {
         if (HasHotQueues)
         {
@@ -141,7 +141,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
         {
             ExpectSubmits(entry);
             host.Locked(engine => Grant(engine, entry));
-            NoteQuiet();
+            SignalIfIdle();
         }
     }
 
@@ -185,33 +185,33 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
         {
             if (_demands.TryGetValue(queue, out var demand))
             {
-                Expect(demand, JobsGuessed);
+                Expect(demand, JobsEstimated);
             }
         }
 
         for (var left = _hot.Count; left > 0 && entry.Granted.Count < options.GrantsPerEntry; left--)
         {
             // Each namespace gets a fair share of the entry's grants, so one with many workers cannot starve the rest.
-            var part = Math.Max(1, (options.GrantsPerEntry - entry.Granted.Count) / _hot.Owners);
+            var share = Math.Max(1, (options.GrantsPerEntry - entry.Granted.Count) / _hot.Owners);
             var demand = _hot.Take();
             var jobs = demand.Count > 0 ? engine.Queues.GrantableCount(demand.Queue) + demand.Expected : 0;
             demand.IsHot = jobs > 0;
             if (demand.IsHot)
             {
                 _hot.Add(demand.Namespace, demand);
-                demand.Grant(engine, entry, jobs, part, (session, grant) => Add(entry, session, grant));
+                demand.Grant(engine, entry, jobs, share, (session, grant) => Add(entry, session, grant));
             }
 
             demand.Expected = 0;
         }
     }
 
-    private void NoteQuiet()
+    private void SignalIfIdle()
     {
-        if (!HasHotQueues && _quiet is { } quiet)
+        if (!HasHotQueues && _idle is { } idle)
         {
-            _quiet = null;
-            quiet.SetResult();
+            _idle = null;
+            idle.SetResult();
         }
     }
 
@@ -219,7 +219,7 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
     {
         session.IsGrantProposed = true;
         entry.Granted.Add(session);
-        entry.Add(lanes.Own(grant));
+        entry.Add(lanes.NewOwnProposal(grant));
     }
 
     private void FreeCapacity(uint number)
@@ -235,11 +235,11 @@ internal sealed class Dispatcher(EngineHost host, ProposalLanes lanes, LeaderOpt
         if (jobs > 0)
         {
             demand.Expected += jobs;
-            Heat(demand);
+            MarkHot(demand);
         }
     }
 
-    private void Heat(QueueDemand demand)
+    private void MarkHot(QueueDemand demand)
     {
         if (!demand.IsHot)
         {

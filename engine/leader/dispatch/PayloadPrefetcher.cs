@@ -11,7 +11,7 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
 {
-    private const long AheadMs = 10_000;
+    private const long LookaheadMs = 10_000;
 
     // Limits on the jobs and queues examined per scan, chosen so that a scan holds the engine lock for only tens of
     // microseconds.
@@ -22,19 +22,19 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
 
     // Each scan prefetches due jobs up to this fraction of the cache, and the same amount of ready jobs, so that both
     // fit in it.
-    private const int LooksPerCache = 12;
+    private const int ScansPerCache = 12;
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ScanInterval = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
 
     private readonly EngineHost _host;
     private readonly Dispatcher _dispatcher;
     private readonly IPayloadReader _reader;
     private readonly LeaderClock _clock;
-    private readonly BackgroundTasks _own;
+    private readonly BackgroundTasks _tasks;
     private readonly ILogger _logger;
     private readonly ITimer _timer;
-    private readonly long[] _looked = new long[DueMax + (QueuesMax * ReadyMax)];
+    private readonly long[] _scanned = new long[DueMax + (QueuesMax * ReadyMax)];
     private long _nextDueMs = long.MaxValue;
     private bool _isActive;
     private bool _isReading;
@@ -45,18 +45,18 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         Dispatcher dispatcher,
         IPayloadReader reader,
         LeaderClock clock,
-        BackgroundTasks own,
+        BackgroundTasks tasks,
         ILogger logger)
     {
-        (_host, _dispatcher, _reader, _clock, _own, _logger) = (host, dispatcher, reader, clock, own, logger);
-        _timer = own.NewTimer(Ring);
+        (_host, _dispatcher, _reader, _clock, _tasks, _logger) = (host, dispatcher, reader, clock, tasks, logger);
+        _timer = tasks.NewTimer(OnTimer);
     }
 
     public void Begin(in TermStart start)
     {
         _isActive = true;
         _nextDueMs = start.NextDueMs;
-        Look();
+        Scan();
     }
 
     public void End() => _isActive = false;
@@ -69,13 +69,13 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private void Ring()
+    private void OnTimer()
     {
         _isArmed = false;
-        Look();
+        Scan();
     }
 
-    private void Look()
+    private void Scan()
     {
         if (!_isActive || _isReading)
         {
@@ -90,16 +90,16 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         }
 
         _isReading = true;
-        _own.Watch(ReadAsync(missing));
+        _tasks.Watch(ReadAsync(missing));
     }
 
     // Returns the uncached jobs in submit order, so that records adjacent on disk are read together.
     private long[] FindMissing()
     {
         var count = 0;
-        _host.Locked(engine => count = Look(engine));
+        _host.Locked(engine => count = Scan(engine));
         var missing = new List<long>();
-        foreach (var seq in _looked.AsSpan(0, count))
+        foreach (var seq in _scanned.AsSpan(0, count))
         {
             if (!_host.Jobs.Has(seq))
             {
@@ -111,13 +111,13 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         return [.. missing];
     }
 
-    private int Look(JobEngine engine)
+    private int Scan(JobEngine engine)
     {
-        var bytesMax = _host.Jobs.BytesMax / LooksPerCache;
-        var count = engine.Due.NextRuns(_clock.NowMs() + AheadMs, _looked.AsSpan(0, DueMax), bytesMax);
+        var bytesMax = _host.Jobs.BytesMax / ScansPerCache;
+        var count = engine.Due.NextRuns(_clock.NowMs() + LookaheadMs, _scanned.AsSpan(0, DueMax), bytesMax);
         foreach (var queue in _dispatcher.HotQueues.Take(QueuesMax))
         {
-            count += engine.Queues.FirstReadyRuns(queue, _looked.AsSpan(count, ReadyMax), bytesMax / QueuesMax);
+            count += engine.Queues.FirstReadyRuns(queue, _scanned.AsSpan(count, ReadyMax), bytesMax / QueuesMax);
         }
 
         return count;
@@ -129,7 +129,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         {
             foreach (var part in seqs.Chunk(JobsPerRead))
             {
-                Keep(await _reader.ReadJobsAsync(part));
+                AddToCache(await _reader.ReadJobsAsync(part));
             }
         }
         catch (Exception error)
@@ -142,7 +142,7 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
         Arm();
     }
 
-    private void Keep(JobRecord[] jobs)
+    private void AddToCache(JobRecord[] jobs)
     {
         foreach (ref readonly var job in jobs.AsSpan())
         {
@@ -160,18 +160,18 @@ internal sealed partial class PayloadPrefetcher : ILeaderPart, IDisposable
             return;
         }
 
-        var isNear = _nextDueMs <= _clock.NowMs() + AheadMs || _dispatcher.HasHotQueues;
+        var isNear = _nextDueMs <= _clock.NowMs() + LookaheadMs || _dispatcher.HasHotQueues;
         if (isNear)
         {
             _isArmed = true;
-            _timer.Change(LookInterval, Timeout.InfiniteTimeSpan);
+            _timer.Change(ScanInterval, Timeout.InfiniteTimeSpan);
         }
         else if (_nextDueMs < long.MaxValue)
         {
             // _isArmed stays false, so that every applied log entry resets this timer in case the next due time has
             // moved earlier.
-            var wait = _clock.Until(_nextDueMs - AheadMs);
-            _timer.Change(wait < LongestWait ? wait : LongestWait, Timeout.InfiniteTimeSpan);
+            var wait = _clock.Until(_nextDueMs - LookaheadMs);
+            _timer.Change(wait < WaitMax ? wait : WaitMax, Timeout.InfiniteTimeSpan);
         }
     }
 

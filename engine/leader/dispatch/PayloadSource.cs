@@ -17,7 +17,7 @@ internal sealed partial class PayloadSource(
     /// Loads the jobs for a block of leases. Retries failed reads until the worker disconnects, because giving up would
     /// leave the runs leased but undelivered.
     /// </summary>
-    public async Task<DeliveredBlock> ReadAsync(FencingToken firstToken, LeaseView[] leases, Func<bool> isWanted)
+    public async Task<DeliveredBlock> ReadAsync(FencingToken firstToken, LeaseView[] leases, Func<bool> isConnected)
     {
         // Look up the names now rather than caching them, because queue IDs can be reused.
         var queue = leases[0].Queue;
@@ -28,8 +28,8 @@ internal sealed partial class PayloadSource(
         }
 
         var jobs = new JobRecord[leases.Length];
-        var missing = FillFromMemory(leases, jobs);
-        while (missing.Length > 0 && isWanted())
+        var missing = FillFromCache(leases, jobs);
+        while (missing.Length > 0 && isConnected())
         {
             try
             {
@@ -44,10 +44,10 @@ internal sealed partial class PayloadSource(
         }
 
         var joined = Join(leases, jobs);
-        var isWhole = joined.Length == leases.Length;
-        return new DeliveredBlock(queue, queueName, namespaceName, isWhole ? firstToken : FencingToken.None, joined)
+        var isComplete = joined.Length == leases.Length;
+        return new DeliveredBlock(queue, queueName, namespaceName, isComplete ? firstToken : FencingToken.None, joined)
         {
-            Unreadable = isWhole ? [] : host.Read(
+            Unreadable = isComplete ? [] : host.Read(
                 engine => leases.Where((lease, i) => jobs[i].Seq == 0 && engine.Runs.IsLive(lease.Run.Seq)).ToArray()),
         };
     }
@@ -73,7 +73,7 @@ internal sealed partial class PayloadSource(
         }
     }
 
-    private long[] FillFromMemory(LeaseView[] leases, JobRecord[] jobs)
+    private long[] FillFromCache(LeaseView[] leases, JobRecord[] jobs)
     {
         var missing = new List<long>();
         for (var i = 0; i < leases.Length; i++)

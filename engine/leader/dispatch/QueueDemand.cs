@@ -10,7 +10,7 @@ internal sealed class QueueDemand(uint queue, uint space, (string Namespace, str
     private const int GrantsPerOfferMax = 4;
 
     private readonly List<LiveSession> _sessions = [];
-    private readonly List<(LiveSession Session, int Leased)> _looked = [];
+    private readonly List<(LiveSession Session, int Leased)> _eligible = [];
     private uint _turn;
 
     public uint Queue => queue;
@@ -41,10 +41,10 @@ internal sealed class QueueDemand(uint queue, uint space, (string Namespace, str
         // Rotate the starting session for each log entry. The job count may be an overestimate, so with a fixed order
         // the later sessions could starve.
         _turn++;
-        _looked.Clear();
+        _eligible.Clear();
         OfferSlots(toRejecters: false);
         OfferSlots(toRejecters: true);
-        foreach (var (session, leased) in _looked)
+        foreach (var (session, leased) in _eligible)
         {
             Offer(session, session.WindowJobs(entry.NowMs), leased);
         }
@@ -57,8 +57,9 @@ internal sealed class QueueDemand(uint queue, uint space, (string Namespace, str
                 if (!session.IsGrantProposed && !session.IsFull && session.HasRejectedType(entry.NowMs) == toRejecters
                     && engine.Sessions.HasRunsFor(session.Number, queue, Expected, entry.NowMs))
                 {
-                    var leased = (engine.Sessions.Find(session.Number)?.Leased ?? 0) - entry.FreedOf(session.Number);
-                    _looked.Add((session, Math.Max(leased, session.Slots)));
+                    var leased = (engine.Sessions.Find(session.Number)?.Leased ?? 0)
+                        - entry.LeasesFreedBy(session.Number);
+                    _eligible.Add((session, Math.Max(leased, session.Slots)));
                     Offer(session, session.Slots, leased);
                 }
             }

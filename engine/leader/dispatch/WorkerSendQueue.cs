@@ -67,7 +67,7 @@ internal sealed partial class WorkerSendQueue(
         if (!_isClosed)
         {
             Close();
-            sink.Ended(reason);
+            sink.OnClosed(reason);
         }
     }
 
@@ -93,7 +93,7 @@ internal sealed partial class WorkerSendQueue(
         try
         {
             var block = await payloads.ReadAsync(firstToken, leases, () => !_isClosed);
-            foreach (var part in block.InParts().Where(part => !_isClosed && part.Count > 0))
+            foreach (var part in block.Split().Where(part => !_isClosed && part.Count > 0))
             {
                 sink.Deliver(part);
             }

@@ -17,7 +17,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
 
     private readonly List<Proposal> _proposals = [];
     private readonly Dictionary<uint, int> _freed = [];
-    private bool _hasCallers;
+    private bool _hasClientCommand;
 
     public long Term => term;
     public long NowMs => nowMs;
@@ -40,7 +40,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     /// <summary>
     /// Adds one of the leader's own commands. It always fits, because space is reserved for such commands.
     /// </summary>
-    public void Add(Proposal proposal) => TryWrite(proposal, bytesLeft: 0);
+    public void Add(Proposal proposal) => TryWrite(proposal, reservedBytes: 0);
 
     /// <summary>
     /// Adds a client command; returns false if it does not fit. The first client command in an entry is always
@@ -60,7 +60,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     }
 
     /// <summary>How many of a session's leases this entry frees, if all its acks are accepted.</summary>
-    public int FreedOf(uint session) => _freed.GetValueOrDefault(session);
+    public int LeasesFreedBy(uint session) => _freed.GetValueOrDefault(session);
 
     /// <summary>Passes the engine's results to the callers.</summary>
     public void Complete(AppliedEntry applied)
@@ -89,7 +89,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
     {
         while (!TryWrite(proposal, OwnBytesMax))
         {
-            if (_hasCallers)
+            if (_hasClientCommand)
             {
                 return false;
             }
@@ -104,20 +104,20 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
         return true;
     }
 
-    private bool TryWrite(Proposal proposal, int bytesLeft)
+    private bool TryWrite(Proposal proposal, int reservedBytes)
     {
-        if (!writer.TryAdd(proposal.Id, proposal.Caller, proposal.Command, bytesLeft))
+        if (!writer.TryAdd(proposal.Id, proposal.Caller, proposal.Command, reservedBytes))
         {
             return false;
         }
 
         _proposals.Add(proposal);
-        _hasCallers |= bytesLeft > 0;
-        Note(proposal.Command);
+        _hasClientCommand |= reservedBytes > 0;
+        Track(proposal.Command);
         return true;
     }
 
-    private void Note(Command command)
+    private void Track(Command command)
     {
         switch (command)
         {
@@ -139,7 +139,7 @@ internal sealed class PendingEntry(long term, long nowMs, EntryWriter writer)
         }
     }
 
-    private void Free(uint session, int count) => _freed[session] = FreedOf(session) + count;
+    private void Free(uint session, int count) => _freed[session] = LeasesFreedBy(session) + count;
 
     private static int CountBits(ReadOnlySpan<byte> bitmap)
     {

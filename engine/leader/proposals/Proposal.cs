@@ -13,11 +13,11 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     private const int BytesPerJob = 32;
 
     private readonly TaskCompletionSource<AppliedCommand> _completion = new();
-    private Command _whole = command;
+    private Command _original = command;
 
     // The combined result and item count of the parts applied so far.
     private Result? _partialResult;
-    private int _done;
+    private int _appliedItems;
 
     public ulong Id => id;
     public string Caller => caller;
@@ -71,14 +71,14 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     /// </summary>
     public void Complete(Result result, long index, long clockMs)
     {
-        if (!ReferenceEquals(Command, _whole))
+        if (!ReferenceEquals(Command, _original))
         {
             _partialResult = _partialResult is null ? result : new Result(
                 result.Code, [.. _partialResult.Items, .. result.Items],
                 [.. _partialResult.Rejected, .. result.Rejected],
                 result.Number);
             var count = CommandSplitter.CountOf(Command);
-            _done += count;
+            _appliedItems += count;
 
             // Items are usually of similar size, so start the next part at three times the previous item count.
             // TryHalve then halves it until it fits.
@@ -99,7 +99,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         // If part of the command was already applied, do not report NotLeader, which implies that nothing was
         // committed.
         if (_completion.TrySetException(error is NotLeaderException
-            && _done > 0 ? new CommitUnknownException() : error))
+            && _appliedItems > 0 ? new CommitUnknownException() : error))
         {
             // Mark the exception as observed, in case the caller is no longer awaiting the task.
             _ = _completion.Task.Exception;
@@ -109,18 +109,19 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     private Command? NextPart(int itemsMax)
     {
         var results = _partialResult!.Items;
-        if (_whole is SubmitJobs or SubmitBlock && Array.Exists(results, static item => SubmitOrder.IsLimit(item.Code)))
+        if (_original is SubmitJobs or SubmitBlock
+            && Array.Exists(results, static item => SubmitOrder.IsLimit(item.Code)))
         {
-            if (_whole is SubmitBlock block)
+            if (_original is SubmitBlock block)
             {
-                (_whole, _done, itemsMax) = (block.Split(), results.Length, itemsMax * JobBlock.PartJobs);
+                (_original, _appliedItems, itemsMax) = (block.Split(), results.Length, itemsMax * JobBlock.PartJobs);
             }
 
-            itemsMax = RejectOvertaking((SubmitJobs)_whole, itemsMax);
+            itemsMax = RejectOvertaking((SubmitJobs)_original, itemsMax);
         }
 
-        var end = Math.Min(CommandSplitter.CountOf(_whole), _done + itemsMax);
-        return _done < end ? CommandSplitter.Take(_whole, _done..end) : null;
+        var end = Math.Min(CommandSplitter.CountOf(_original), _appliedItems + itemsMax);
+        return _appliedItems < end ? CommandSplitter.Take(_original, _appliedItems..end) : null;
     }
 
     // The engine applies SubmitOrder only within a part. This rejects the next jobs that would overtake a job of an
@@ -129,16 +130,16 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     {
         var results = new ItemResult[submit.Jobs.Length];
         _partialResult!.Items.CopyTo(results, 0);
-        while (_done < results.Length && RejectionOf(_done) is not ResultCode.Done and var code)
+        while (_appliedItems < results.Length && RejectionOf(_appliedItems) is not ResultCode.Done and var code)
         {
-            results[_done++] = new ItemResult(code);
+            results[_appliedItems++] = new ItemResult(code);
         }
 
-        _partialResult = _partialResult with { Items = results[.._done] };
-        return Enumerable.Range(_done, Math.Min(jobsMax, results.Length - _done))
+        _partialResult = _partialResult with { Items = results[.._appliedItems] };
+        return Enumerable.Range(_appliedItems, Math.Min(jobsMax, results.Length - _appliedItems))
             .TakeWhile(job => RejectionOf(job) == ResultCode.Done).Count();
 
-        ResultCode RejectionOf(int job) => SubmitOrder.RejectionOf(submit, results.AsSpan(0, _done), job);
+        ResultCode RejectionOf(int job) => SubmitOrder.RejectionOf(submit, results.AsSpan(0, _appliedItems), job);
     }
 
     private static int BytesOf(SubmitJobs submit)

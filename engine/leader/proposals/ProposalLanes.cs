@@ -17,15 +17,15 @@ internal sealed partial class ProposalLanes : IDisposable
     private readonly LeaderClock _clock;
     private readonly LeaderOptions _options;
     private readonly ILogger _logger;
-    private readonly BackgroundTasks _own;
-    private readonly ITimer _pause;
+    private readonly BackgroundTasks _tasks;
+    private readonly ITimer _resumeTimer;
     private readonly Queue<Proposal> _control = new();
     private long _controlBytes;
     private readonly SubmitBacklog _bulk;
 
     // Commands that did not fit into the last entry, and the remaining parts of commands that are too large for one
     // entry.
-    private readonly Queue<Proposal> _first = new();
+    private readonly Queue<Proposal> _carryOver = new();
     private readonly Stack<EntryWriter> _writers = new();
     private ICommandSource[] _sources = [];
     private ulong _proposalIds;
@@ -33,18 +33,18 @@ internal sealed partial class ProposalLanes : IDisposable
     private int _level;
     private bool _isServing;
     private bool _isPaused;
-    private bool _isPumpPlanned;
+    private bool _isPumpScheduled;
 
     public ProposalLanes(
         IReplicatedLog log,
-        BackgroundTasks own,
+        BackgroundTasks tasks,
         LeaderClock clock,
         LeaderOptions options,
         ILogger logger)
     {
-        (_log, _own, _clock, _options, _logger) = (log, own, clock, options, logger);
+        (_log, _tasks, _clock, _options, _logger) = (log, tasks, clock, options, logger);
         _bulk = new SubmitBacklog(options);
-        _pause = own.NewTimer(Resume);
+        _resumeTimer = tasks.NewTimer(Resume);
         for (var i = 0; i < options.EntriesInFlightMax; i++)
         {
             _writers.Push(new EntryWriter());
@@ -89,8 +89,8 @@ internal sealed partial class ProposalLanes : IDisposable
         _term = -1;
         _isServing = false;
         _isPaused = false;
-        Proposal[] waiting = [.. _first, .. _control, .. _bulk];
-        _first.Clear();
+        Proposal[] waiting = [.. _carryOver, .. _control, .. _bulk];
+        _carryOver.Clear();
         _control.Clear();
         _controlBytes = 0;
         _bulk.Clear();
@@ -110,17 +110,17 @@ internal sealed partial class ProposalLanes : IDisposable
         if (!_clock.HasAgreedTime)
         {
             // The members' clocks are otherwise compared only every two seconds.
-            _clock.Note(_options.AgreedTime()?.OffsetTicks);
+            _clock.RecordAgreedTime(_options.AgreedTime()?.OffsetTicks);
         }
 
-        if (command is SubmitBlock block && NeedsRightTimes(block.Jobs))
+        if (command is SubmitBlock block && NeedsAdjustedTimes(block.Jobs))
         {
             // Split the block into individual jobs, because due times may need adjusting while the clock is being
             // corrected.
             command = block.Split();
         }
 
-        var proposal = new Proposal(++_proposalIds, caller, WithRightTimes(command));
+        var proposal = new Proposal(++_proposalIds, caller, WithAdjustedTimes(command));
         if (command is SubmitJobs or SubmitBlock)
         {
             _bulk.Add(proposal);
@@ -141,11 +141,11 @@ internal sealed partial class ProposalLanes : IDisposable
     {
         var entry = new PendingEntry(_term, nowMs, new EntryWriter());
         entry.Writer.Begin(_term, nowMs, level, _clock.Rewinds);
-        Array.ForEach(commands, command => entry.Add(Own(command)));
+        Array.ForEach(commands, command => entry.Add(NewOwnProposal(command)));
         return await ProposeAsync(entry);
     }
 
-    public Proposal Own(Command command) => new(++_proposalIds, EntryHeader.LeaderName, command);
+    public Proposal NewOwnProposal(Command command) => new(++_proposalIds, EntryHeader.LeaderName, command);
 
     /// <summary>
     /// Schedules the queued commands to be proposed. This runs after the tasks already waiting on the scheduler, so
@@ -153,10 +153,10 @@ internal sealed partial class ProposalLanes : IDisposable
     /// </summary>
     public void Wake()
     {
-        if (!_isPumpPlanned && _isServing)
+        if (!_isPumpScheduled && _isServing)
         {
-            _isPumpPlanned = true;
-            _own.Post(Pump);
+            _isPumpScheduled = true;
+            _tasks.Post(Pump);
         }
     }
 
@@ -169,7 +169,7 @@ internal sealed partial class ProposalLanes : IDisposable
         {
             if (entry.Term == _term)
             {
-                _first.Enqueue(unfinished);
+                _carryOver.Enqueue(unfinished);
             }
             else
             {
@@ -178,16 +178,16 @@ internal sealed partial class ProposalLanes : IDisposable
         }
     }
 
-    public void Dispose() => _pause.Dispose();
+    public void Dispose() => _resumeTimer.Dispose();
 
-    private bool NeedsRightTimes(JobBlock jobs) => jobs.DueIsDelay
-        ? _clock.DelaysFromMs is not null && (jobs.DueMs > 0 || !jobs.Later.IsEmpty)
-        : _clock.DatesFromMs is not null;
+    private bool NeedsAdjustedTimes(JobBlock jobs) => jobs.DueIsDelay
+        ? _clock.DelayBaseMs is not null && (jobs.DueMs > 0 || !jobs.DueOffsets.IsEmpty)
+        : _clock.DueTimeBaseMs is not null;
 
     // While cluster time is known to be wrong, adjusts due times so that jobs do not run early after the clock is
     // corrected. Content hashes stay unchanged, so retried submits are still deduplicated.
-    private Command WithRightTimes(Command command) =>
-        _clock.DatesFromMs is { } from ? WithDelays(command, from, _clock.NowMs()) : WithDates(command);
+    private Command WithAdjustedTimes(Command command) =>
+        _clock.DueTimeBaseMs is { } from ? WithDelays(command, from, _clock.NowMs()) : WithDueTimes(command);
 
     private static Command WithDelays(Command command, long fromMs, long clockMs) => command switch
     {
@@ -202,7 +202,7 @@ internal sealed partial class ProposalLanes : IDisposable
         _ => command,
     };
 
-    private Command WithDates(Command command) => (command, _clock.DelaysFromMs) switch
+    private Command WithDueTimes(Command command) => (command, _clock.DelayBaseMs) switch
     {
         (SubmitJobs submit, { } from) => submit with
         {
@@ -240,7 +240,7 @@ internal sealed partial class ProposalLanes : IDisposable
 
     private void Pump()
     {
-        _isPumpPlanned = false;
+        _isPumpScheduled = false;
         if (_isServing && !_isPaused && _options.IsDiskHung())
         {
             // The disk is hung, so pause and keep the commands queued. Either the disk recovers, or the callers retry
@@ -257,7 +257,7 @@ internal sealed partial class ProposalLanes : IDisposable
                 return;
             }
 
-            _own.Watch(RunAsync(entry));
+            _tasks.Watch(RunAsync(entry));
         }
     }
 
@@ -294,15 +294,15 @@ internal sealed partial class ProposalLanes : IDisposable
             source.AddFirst(entry);
         }
 
-        while (hasCapacityForBulk && _first.TryPeek(out var next) && entry.TryAdd(next))
+        while (hasCapacityForBulk && _carryOver.TryPeek(out var next) && entry.TryAdd(next))
         {
-            _first.Dequeue();
+            _carryOver.Dequeue();
         }
 
         TakeControl(entry);
         if (hasCapacityForBulk && _bulk.Fill(entry) is { } left)
         {
-            _first.Enqueue(left);
+            _carryOver.Enqueue(left);
         }
 
         foreach (var source in _sources)
@@ -332,7 +332,7 @@ internal sealed partial class ProposalLanes : IDisposable
         Release(entry);
         if (outcome != ProposalOutcome.Applied && entry.Term == _term)
         {
-            PauseOrLeave();
+            PauseOrEndTerm();
         }
 
         Wake();
@@ -361,7 +361,7 @@ internal sealed partial class ProposalLanes : IDisposable
 
     // Handles an entry that was not applied: ends the term if this node has lost leadership, and otherwise pauses
     // briefly before proposing again.
-    private void PauseOrLeave()
+    private void PauseOrEndTerm()
     {
         if (_log.LeaderTerm != _term)
         {
@@ -375,7 +375,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private void Pause()
     {
         _isPaused = true;
-        _pause.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
+        _resumeTimer.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
     }
 
     private void Resume()

@@ -8,7 +8,7 @@ namespace Sched.Leader;
 internal sealed class RoundRobinQueue<TOwner, TItem> : IEnumerable<TItem>
     where TOwner : notnull
 {
-    private readonly Dictionary<TOwner, Queue<TItem>> _lines = [];
+    private readonly Dictionary<TOwner, Queue<TItem>> _queues = [];
     private readonly Queue<TOwner> _turns = new();
 
     public int Count { get; private set; }
@@ -18,23 +18,23 @@ internal sealed class RoundRobinQueue<TOwner, TItem> : IEnumerable<TItem>
 
     public void Add(TOwner owner, TItem item)
     {
-        if (!_lines.TryGetValue(owner, out var line))
+        if (!_queues.TryGetValue(owner, out var queue))
         {
-            _lines.Add(owner, line = new Queue<TItem>());
+            _queues.Add(owner, queue = new Queue<TItem>());
             _turns.Enqueue(owner);
         }
 
-        line.Enqueue(item);
+        queue.Enqueue(item);
         Count++;
     }
 
     /// <summary>The next item.</summary>
-    public TItem Peek() => _lines[_turns.Peek()].Peek();
+    public TItem Peek() => _queues[_turns.Peek()].Peek();
 
     /// <summary>Removes the next item and ends its owner's turn.</summary>
     public TItem Take()
     {
-        var item = TakeMore(out var isLast);
+        var item = TakeKeepingTurn(out var isLast);
         if (!isLast)
         {
             EndTurn();
@@ -44,17 +44,17 @@ internal sealed class RoundRobinQueue<TOwner, TItem> : IEnumerable<TItem>
     }
 
     /// <summary>Removes the next item. Its owner keeps the turn if it has more items.</summary>
-    public TItem TakeMore(out bool isLast)
+    public TItem TakeKeepingTurn(out bool isLast)
     {
         var owner = _turns.Peek();
-        var line = _lines[owner];
-        var item = line.Dequeue();
+        var queue = _queues[owner];
+        var item = queue.Dequeue();
         Count--;
-        isLast = line.Count == 0;
+        isLast = queue.Count == 0;
         if (isLast)
         {
             _turns.Dequeue();
-            _lines.Remove(owner);
+            _queues.Remove(owner);
         }
 
         return item;
@@ -64,7 +64,7 @@ internal sealed class RoundRobinQueue<TOwner, TItem> : IEnumerable<TItem>
 
     public void Clear()
     {
-        _lines.Clear();
+        _queues.Clear();
         _turns.Clear();
         Count = 0;
     }
@@ -72,12 +72,12 @@ internal sealed class RoundRobinQueue<TOwner, TItem> : IEnumerable<TItem>
     /// <summary>Enumerates the items in dequeue order.</summary>
     public IEnumerator<TItem> GetEnumerator()
     {
-        var lines = _turns.Select(owner => _lines[owner].ToArray()).ToArray();
-        for (var place = 0; lines.Any(line => place < line.Length); place++)
+        var queues = _turns.Select(owner => _queues[owner].ToArray()).ToArray();
+        for (var position = 0; queues.Any(queue => position < queue.Length); position++)
         {
-            foreach (var line in lines.Where(line => place < line.Length))
+            foreach (var queue in queues.Where(queue => position < queue.Length))
             {
-                yield return line[place];
+                yield return queue[position];
             }
         }
     }

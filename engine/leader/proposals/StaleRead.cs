@@ -6,12 +6,12 @@ namespace Sched.Leader;
 /// </summary>
 public static class StaleRead
 {
-    private static readonly AsyncLocal<bool> Enough = new();
+    private static readonly AsyncLocal<bool> Allowed = new();
 
     /// <summary>Whether stale state is acceptable in the current async context.</summary>
-    public static bool IsEnough
+    public static bool IsAllowed
     {
-        get => Enough.Value;
-        set => Enough.Value = value;
+        get => Allowed.Value;
+        set => Allowed.Value = value;
     }
 }

@@ -13,7 +13,7 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     private const int TurnsPerEntry = 4;
 
     private readonly RoundRobinQueue<string, Proposal> _waiting = new();
-    private readonly Dictionary<string, BacklogSize> _loads = [];
+    private readonly Dictionary<string, BacklogSize> _sizes = [];
     private BacklogSize _backlogSize;
 
     /// <exception cref="OverloadedException">
@@ -22,13 +22,13 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     public void Add(Proposal proposal)
     {
         var owner = OwnerOf(proposal);
-        var isNew = !_loads.TryGetValue(owner, out var size);
-        if (IsFull(_backlogSize, parts: 1) && IsFull(size, parts: _loads.Count + (isNew ? 1 : 0)))
+        var isNew = !_sizes.TryGetValue(owner, out var size);
+        if (IsFull(_backlogSize, parts: 1) && IsFull(size, parts: _sizes.Count + (isNew ? 1 : 0)))
         {
             throw new OverloadedException();
         }
 
-        _loads[owner] = size.With(proposal);
+        _sizes[owner] = size.With(proposal);
         _backlogSize = _backlogSize.With(proposal);
         _waiting.Add(owner, proposal);
     }
@@ -74,7 +74,7 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
     public void Clear()
     {
         _waiting.Clear();
-        _loads.Clear();
+        _sizes.Clear();
         _backlogSize = default;
     }
 
@@ -87,7 +87,7 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
 
     private void Take(out bool isLast)
     {
-        var proposal = _waiting.TakeMore(out isLast);
+        var proposal = _waiting.TakeKeepingTurn(out isLast);
         var owner = OwnerOf(proposal);
         _backlogSize = _backlogSize.Without(proposal);
 
@@ -96,11 +96,11 @@ internal sealed class SubmitBacklog(LeaderOptions options) : IEnumerable<Proposa
         Invariant.Holds(_backlogSize.Bytes >= 0);
         if (isLast)
         {
-            _loads.Remove(owner);
+            _sizes.Remove(owner);
         }
         else
         {
-            _loads[owner] = _loads[owner].Without(proposal);
+            _sizes[owner] = _sizes[owner].Without(proposal);
         }
     }
 

@@ -14,19 +14,19 @@ internal sealed partial class BlockPlanner(
     /// One planning result per schedule, to be proposed to the log, and the schedules that were skipped because they
     /// are too expensive to compute.
     /// </returns>
-    public async Task<(ScheduleStep[] Steps, List<PlanningRequest> Costly)> PlanAsync(
+    public async Task<(ScheduleStep[] Steps, List<PlanningRequest> Expensive)> PlanAsync(
         ICalendar calendar, PlanningBlock block)
     {
-        var records = await reader.ReadJobsAsync([.. block.Needed.Select(static schedule => schedule.Revision)]);
+        var records = await reader.ReadJobsAsync([.. block.Requests.Select(static schedule => schedule.Revision)]);
         var nowMs = clock.NowMs();
         return await scheduler.Factory.StartNew(() => Plan(calendar, block, records, nowMs));
     }
 
-    private (ScheduleStep[] Steps, List<PlanningRequest> Costly) Plan(
+    private (ScheduleStep[] Steps, List<PlanningRequest> Expensive) Plan(
         ICalendar calendar, PlanningBlock block, JobRecord[] records, long nowMs)
     {
         var (steps, count) = (new ScheduleStep[records.Length], 0);
-        var costly = new List<PlanningRequest>();
+        var expensive = new List<PlanningRequest>();
         calendar.Use(block.Zones);
         for (var i = 0; i < records.Length; i++)
         {
@@ -37,10 +37,10 @@ internal sealed partial class BlockPlanner(
                 continue;
             }
 
-            var needed = block.Needed[i];
-            if (Plan(calendar, in template, in needed, block, nowMs) is { } step)
+            var request = block.Requests[i];
+            if (Plan(calendar, in template, in request, block, nowMs) is { } step)
             {
-                if (step.Calendar is null && needed.Calendar is { } used)
+                if (step.Calendar is null && request.Calendar is { } used)
                 {
                     step = step with { Calendar = new CalendarPlan(used.Revision) };
                 }
@@ -48,30 +48,30 @@ internal sealed partial class BlockPlanner(
                 var job = new NewJob { Id = records[i].Id, Spec = records[i].Spec };
                 steps[count++] = step.Occurrences.Length > 0 ? step with { Job = job } : step;
             }
-            else if (calendar.IsOutOfSteps && !block.IsCostly)
+            else if (calendar.IsOverBudget && !block.IsExpensive)
             {
-                costly.Add(needed);
+                expensive.Add(request);
             }
         }
 
         Array.Resize(ref steps, count);
-        return (steps, costly);
+        return (steps, expensive);
     }
 
     private ScheduleStep? Plan(
-        ICalendar calendar, in ScheduleTemplate template, in PlanningRequest needed, PlanningBlock block, long nowMs)
+        ICalendar calendar, in ScheduleTemplate template, in PlanningRequest request, PlanningBlock block, long nowMs)
     {
         try
         {
-            var schedule = calendar.Read(template.Definition, isQuick: !block.IsCostly, needed.Calendar);
-            schedule = needed.Passed.Count == 0 || template.Rules.HasFixedDelay
+            var schedule = calendar.Read(template.Definition, isQuick: !block.IsExpensive, request.Calendar);
+            schedule = request.FiredRanges.Count == 0 || template.Rules.HasFixedDelay
                 ? schedule
-                : new RewoundSchedule(schedule, needed.Passed, block.EpochUnixMs);
+                : new RewoundSchedule(schedule, request.FiredRanges, block.EpochUnixMs);
             return template.Rules.MovesOccurrences
-                ? new MovedOccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs, needed).Plan()
-                : new OccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs).Plan(in needed);
+                ? new MovedOccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs, request).Plan()
+                : new OccurrencePlanner(schedule, template.Rules, block.EpochUnixMs, nowMs).Plan(in request);
         }
-        catch (Exception) when (calendar.IsOutOfSteps && !block.IsCostly)
+        catch (Exception) when (calendar.IsOverBudget && !block.IsExpensive)
         {
             return null;
         }
@@ -79,9 +79,9 @@ internal sealed partial class BlockPlanner(
         {
             // The definition was validated when it was stored, so this is a bug. Stop planning this schedule, so that
             // it cannot block the others. Its already planned occurrences are kept.
-            Log.CannotRead(logger, needed.Schedule, error);
-            return needed.ReplacesMs is null
-                ? new ScheduleStep(needed.Schedule, needed.Revision, needed.AfterMs, null, [], IsLast: true)
+            Log.CannotRead(logger, request.Schedule, error);
+            return request.ReplacesMs is null
+                ? new ScheduleStep(request.Schedule, request.Revision, request.AfterMs, null, [], IsLast: true)
                 : null;
         }
     }
@@ -95,11 +95,11 @@ internal sealed partial class BlockPlanner(
 }
 
 /// <summary>A block of schedules, plus the other inputs needed to compute their occurrences.</summary>
-internal sealed record PlanningBlock(IReadOnlyList<PlanningRequest> Needed, long EpochUnixMs, ZoneFile Zones)
+internal sealed record PlanningBlock(IReadOnlyList<PlanningRequest> Requests, long EpochUnixMs, ZoneFile Zones)
 {
     /// <summary>
     /// True if the block holds a single schedule that was too expensive to compute in a normal block and is being
     /// retried with a larger budget.
     /// </summary>
-    public bool IsCostly { get; init; }
+    public bool IsExpensive { get; init; }
 }

@@ -8,7 +8,7 @@ public interface ICalendar
     /// <summary>
     /// The time zone data that the leader installs if the cluster has none yet, or null to install nothing.
     /// </summary>
-    InstallTimeZoneData? Own { get; }
+    InstallTimeZoneData? DefaultZones { get; }
 
     /// <summary>Sets the time zone data used to parse definitions from now on.</summary>
     void Use(in ZoneFile zones);
@@ -16,7 +16,7 @@ public interface ICalendar
     /// <summary>
     /// True if the last call was aborted because computing the schedule's fire times exceeded the work limit.
     /// </summary>
-    bool IsOutOfSteps { get; }
+    bool IsOverBudget { get; }
 
     /// <summary>
     /// Parses a definition. The returned schedule is valid until the next call. If the definition is invalid, either

@@ -7,12 +7,12 @@ namespace Sched.Leader;
 /// an ordinary schedule, so that all policies apply to them, and translates the result back to unmoved times.
 /// </summary>
 /// <param name="schedule">The unmoved occurrences.</param>
-/// <param name="rules">The schedule's policies.</param>
+/// <param name="policy">The schedule's policies.</param>
 /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
 /// <param name="nowMs">The current cluster time.</param>
-/// <param name="needed">Where the last plan ended.</param>
+/// <param name="request">Where the last plan ended.</param>
 internal sealed class MovedOccurrencePlanner(
-    ISchedule schedule, SchedulePolicy rules, long epochUnixMs, long nowMs, PlanningRequest needed) : ISchedule
+    ISchedule schedule, SchedulePolicy policy, long epochUnixMs, long nowMs, PlanningRequest request) : ISchedule
 {
     // The times on which unprocessed occurrences land, in order, and for each the unmoved times of those occurrences.
     // They are read on demand. All times here are cluster times.
@@ -27,24 +27,24 @@ internal sealed class MovedOccurrencePlanner(
 
     public ScheduleStep? Plan()
     {
-        _unreadMs = UnmovedAfter(needed.AfterMs);
-        var step = new ScheduleStep(needed.Schedule, needed.Revision, needed.AfterMs, null, [], IsLast: false)
+        _unreadMs = UnmovedAfter(request.AfterMs);
+        var step = new ScheduleStep(request.Schedule, request.Revision, request.AfterMs, null, [], IsLast: false)
         {
-            ReplacesMs = needed.ReplacesMs,
-            Calendar = new CalendarPlan(needed.Calendar!.Revision),
+            ReplacesMs = request.ReplacesMs,
+            Calendar = new CalendarPlan(request.Calendar!.Revision),
         };
-        var isSplit = _unreadMs <= needed.SplitMs;
-        _untilMs = isSplit ? needed.SplitMs!.Value : _untilMs;
-        if (needed.IsPaused && !isSplit)
+        var isSplit = _unreadMs <= request.SplitMs;
+        _untilMs = isSplit ? request.SplitMs!.Value : _untilMs;
+        if (request.IsPaused && !isSplit)
         {
             return step;
         }
 
-        if (needed.MovedAfterMs is { } definedMs && CountUpTo(definedMs) is > 0 and var before)
+        if (request.MovedAfterMs is { } definedMs && CountUpTo(definedMs) is > 0 and var before)
         {
             // They have no outcome if they precede the schedule, unless a calendar change may have moved them there.
             var skipped = RangeOf(_groups.Take(before).SelectMany(static group => group));
-            var outcome = needed.HasFirstTimes && needed.Calendar.ChangedMs <= definedMs
+            var outcome = request.IsFirstDefinition && request.Calendar.ChangedMs <= definedMs
                 ? ScheduleOutcome.None
                 : ScheduleOutcome.SkippedMisfire;
             if (outcome != ScheduleOutcome.None || skipped.LastMs <= nowMs)
@@ -62,7 +62,7 @@ internal sealed class MovedOccurrencePlanner(
             return step with { IsLast = !isSplit };
         }
 
-        if (needed.IsPaused)
+        if (request.IsPaused)
         {
             return step with
             {
@@ -71,8 +71,8 @@ internal sealed class MovedOccurrencePlanner(
             };
         }
 
-        var planner = new OccurrencePlanner(this, rules, epochUnixMs, nowMs);
-        return planner.Plan(needed with { AfterMs = _times[0] - 1 }) is { } moved
+        var planner = new OccurrencePlanner(this, policy, epochUnixMs, nowMs);
+        return planner.Plan(request with { AfterMs = _times[0] - 1 }) is { } moved
             ? Translate(step, moved with { IsLast = moved.IsLast && !isSplit })
             : null;
     }
@@ -102,7 +102,7 @@ internal sealed class MovedOccurrencePlanner(
             merged[i] = RangeOf(group.Where(ms => ms != nearestMs));
         }
 
-        var isOfPause = moved.Skipped?.LastMs <= needed.PausedUntilMs;
+        var isDuringPause = moved.Skipped?.LastMs <= request.PausedUntilMs;
         return step with
         {
             Skipped = moved.Skipped is { } skipped
@@ -113,7 +113,7 @@ internal sealed class MovedOccurrencePlanner(
             IsLast = moved.IsLast,
             Calendar = step.Calendar! with
             {
-                SkippedAs = isOfPause ? ScheduleOutcome.SkippedPaused : ScheduleOutcome.SkippedMisfire,
+                SkippedAs = isDuringPause ? ScheduleOutcome.SkippedPaused : ScheduleOutcome.SkippedMisfire,
                 Merged = merged,
             },
         };
@@ -142,11 +142,11 @@ internal sealed class MovedOccurrencePlanner(
     private bool TryRead(int index)
     {
         // A backfill ends before the occurrences that were moved into the future: the schedule itself runs those.
-        while (_times.Count <= index && _unreadMs is { } firstMs && MovedOf(firstMs) is var atMs
-            && !(needed.IsBackfill && atMs > nowMs))
+        while (_times.Count <= index && _unreadMs is { } firstMs && MovedTimeOf(firstMs) is var atMs
+            && !(request.IsBackfill && atMs > nowMs))
         {
             List<long> group = [];
-            for (; _unreadMs is { } ms && MovedOf(ms) <= atMs; _unreadMs = UnmovedAfter(ms))
+            for (; _unreadMs is { } ms && MovedTimeOf(ms) <= atMs; _unreadMs = UnmovedAfter(ms))
             {
                 group.Add(ms);
             }
@@ -158,7 +158,7 @@ internal sealed class MovedOccurrencePlanner(
         return index < _times.Count;
     }
 
-    private long MovedOf(long ms) => schedule.MovedTo(ms + epochUnixMs) - epochUnixMs;
+    private long MovedTimeOf(long ms) => schedule.MovedTo(ms + epochUnixMs) - epochUnixMs;
 
     private long? UnmovedAfter(long ms) =>
         schedule.TryNext(ms + epochUnixMs, out var unixMs) && unixMs - epochUnixMs <= _untilMs

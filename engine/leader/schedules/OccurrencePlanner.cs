@@ -6,10 +6,10 @@ namespace Sched.Leader;
 /// Plans a schedule's next occurrences, and decides which missed occurrences still run after an outage or pause. It
 /// continues from the last occurrence in the log, so none is lost or duplicated on a leader change.
 /// </summary>
-/// <param name="calendar">Computes the schedule's fire times.</param>
+/// <param name="schedule">Computes the schedule's fire times.</param>
 /// <param name="epochUnixMs">The cluster's epoch, in Unix milliseconds.</param>
 /// <param name="nowMs">The current cluster time.</param>
-internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules, long epochUnixMs, long nowMs)
+internal sealed class OccurrencePlanner(ISchedule schedule, SchedulePolicy policy, long epochUnixMs, long nowMs)
 {
     // The maximum number of occurrences planned for a schedule at a time. Limited because each occurrence writes a
     // store record, which may include a payload.
@@ -21,89 +21,89 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
 
     private const long MissedWindowMsDefault = 3_600_000;
 
-    // The maximum number of armed (planned and waiting to fire) occurrences per schedule. If a request's Places equals
+    // The maximum number of armed (planned and waiting to fire) occurrences per schedule. If OccurrencesMax equals
     // this value, none are armed.
-    private const int PlacesMax = 2;
+    private const int SlotsMax = 2;
 
-    private long _schedule;
+    private long _scheduleId;
 
     private long MisfireThresholdMs =>
-        rules.MisfireThresholdMs == 0 ? Limits.MisfireThresholdMsDefault : rules.MisfireThresholdMs;
+        policy.MisfireThresholdMs == 0 ? Limits.MisfireThresholdMsDefault : policy.MisfireThresholdMs;
 
     /// <summary>
     /// Plans the schedule's next occurrences. Returns null if the next occurrence is overdue while an earlier one is
     /// still waiting to fire, because the earlier one must fire or be marked missed first.
     /// </summary>
-    public ScheduleStep? Plan(in PlanningRequest needed)
+    public ScheduleStep? Plan(in PlanningRequest request)
     {
-        _schedule = needed.Schedule;
-        var step = new ScheduleStep(needed.Schedule, needed.Revision, needed.AfterMs, null, [], IsLast: false)
+        _scheduleId = request.Schedule;
+        var step = new ScheduleStep(request.Schedule, request.Revision, request.AfterMs, null, [], IsLast: false)
         {
-            ReplacesMs = needed.ReplacesMs,
+            ReplacesMs = request.ReplacesMs,
         };
-        if (rules.HasFixedDelay)
+        if (policy.HasFixedDelay)
         {
-            return TakeAfterDelay(in step, needed.FinishedMs);
+            return PlanAfterDelay(in step, request.FinishedMs);
         }
 
-        if (!TryNext(needed.AfterMs, out var firstMs))
+        if (!TryNext(request.AfterMs, out var firstMs))
         {
             return step with { IsLast = true };
         }
 
-        if (DueOf(firstMs) <= needed.PausedUntilMs)
+        if (DueOf(firstMs) <= request.PausedUntilMs)
         {
             // Skip the occurrences that were due during the pause.
-            return Skip(in step, firstMs, LastDueBy(needed.PausedUntilMs));
+            return Skip(in step, firstMs, LastDueBy(request.PausedUntilMs));
         }
 
-        if (needed.IsBackfill)
+        if (request.IsBackfill)
         {
-            return Take(in step, firstMs, OccurrenceKind.CatchUp, nowMs);
+            return PlanUntil(in step, firstMs, OccurrenceKind.CatchUp, nowMs);
         }
 
-        return nowMs - DueOf(firstMs) <= MisfireThresholdMs ? TakeOnTime(in step, firstMs, needed.Places)
-            : needed.Places < PlacesMax ? null
-            : TakeMissed(in step, firstMs, needed.MissedDueMs);
+        return nowMs - DueOf(firstMs) <= MisfireThresholdMs ? PlanOnTime(in step, firstMs, request.OccurrencesMax)
+            : request.OccurrencesMax < SlotsMax ? null
+            : PlanMissed(in step, firstMs, request.MissedDueMs);
     }
 
     // A run that is overdue, or is the first, is due now. It is never a misfire.
-    private ScheduleStep TakeAfterDelay(in ScheduleStep step, long finishedMs)
+    private ScheduleStep PlanAfterDelay(in ScheduleStep step, long finishedMs)
     {
-        var fromMs = Math.Max(nowMs, step.AfterMs + 1) - calendar.FixedDelayMs;
+        var fromMs = Math.Max(nowMs, step.AfterMs + 1) - schedule.FixedDelayMs;
         return TryNext(finishedMs == 0 ? fromMs : Math.Max(fromMs, finishedMs), out var ms) && ms <= Limits.DueMsMax
             ? step with { Occurrences = [new PlannedOccurrence(ms, ms, OccurrenceKind.OnTime) { Day = DayOf(ms) }] }
             : step with { IsLast = true };
     }
 
-    private ScheduleStep TakeOnTime(in ScheduleStep step, long firstMs, int places)
+    private ScheduleStep PlanOnTime(in ScheduleStep step, long firstMs, int slots)
     {
-        var occurrences = new List<PlannedOccurrence>(places);
-        var (fireTimeMs, isThere) = (firstMs, true);
+        var occurrences = new List<PlannedOccurrence>(slots);
+        var (fireTimeMs, exists) = (firstMs, true);
 
         // Plan occurrences until the schedule's free slots are filled. An occurrence that is already due fires
         // immediately and needs no slot, unless an earlier occurrence is still waiting to fire.
-        for (var taken = 0; isThere && taken < places && occurrences.Count < OccurrencesMax;)
+        for (var taken = 0; exists && taken < slots && occurrences.Count < OccurrencesMax;)
         {
-            var dueMs = DueOf(fireTimeMs) - EarlyOf(fireTimeMs);
+            var dueMs = DueOf(fireTimeMs) - LeadTimeOf(fireTimeMs);
             if (Math.Max(fireTimeMs, dueMs) > Limits.DueMsMax)
             {
-                isThere = false;
+                exists = false;
                 break;
             }
 
             occurrences.Add(
                 new PlannedOccurrence(fireTimeMs, dueMs, OccurrenceKind.OnTime) { Day = DayOf(fireTimeMs) });
-            taken += dueMs <= nowMs && places == PlacesMax ? 0 : 1;
-            isThere = TryNext(fireTimeMs, out fireTimeMs);
+            taken += dueMs <= nowMs && slots == SlotsMax ? 0 : 1;
+            exists = TryNext(fireTimeMs, out fireTimeMs);
         }
 
-        return step with { Occurrences = [.. occurrences], IsLast = !isThere };
+        return step with { Occurrences = [.. occurrences], IsLast = !exists };
     }
 
     // Handles occurrences that are overdue by more than the misfire threshold. The misfire policy decides which of them
     // still run.
-    private ScheduleStep TakeMissed(in ScheduleStep step, long firstMs, long missedDueMs)
+    private ScheduleStep PlanMissed(in ScheduleStep step, long firstMs, long missedDueMs)
     {
         var lastMs = LastDueBy(nowMs);
         var runsFromMs = FirstToRun(firstMs, lastMs);
@@ -113,10 +113,10 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
             var skipped = Skip(in step, firstMs, skippedToMs);
             return runsFromMs > lastMs
                 ? skipped
-                : Spread(Take(in skipped, runsFromMs, KindOf(lastMs), lastMs), lastMs, missedDueMs);
+                : Spread(PlanUntil(in skipped, runsFromMs, KindOf(lastMs), lastMs), lastMs, missedDueMs);
         }
 
-        return Spread(Take(in step, firstMs, KindOf(lastMs), lastMs), lastMs, missedDueMs);
+        return Spread(PlanUntil(in step, firstMs, KindOf(lastMs), lastMs), lastMs, missedDueMs);
     }
 
     // Sets the due times of catch-up runs. The first is due now plus jitter, so that schedules do not all catch up at
@@ -124,15 +124,15 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
     // interval.
     private ScheduleStep Spread(ScheduleStep step, long lastMs, long missedDueMs)
     {
-        var runsAll = rules.Misfire == ScheduleMisfire.All;
-        var intervalMs = runsAll ? rules.MissedIntervalMs : 0;
-        if (rules.JitterMs == 0 && intervalMs == 0)
+        var runsAll = policy.Misfire == ScheduleMisfire.All;
+        var intervalMs = runsAll ? policy.MissedIntervalMs : 0;
+        if (policy.JitterMs == 0 && intervalMs == 0)
         {
             return step;
         }
 
         var behindOthersMs = runsAll && missedDueMs > 0 ? missedDueMs + intervalMs : 0;
-        var dueMs = behindOthersMs > nowMs ? behindOthersMs : Delayed(nowMs, beforeMs: NextAfter(lastMs));
+        var dueMs = behindOthersMs > nowMs ? behindOthersMs : WithJitter(nowMs, beforeMs: NextAfter(lastMs));
         foreach (ref var occurrence in step.Occurrences.AsSpan())
         {
             occurrence = occurrence with { DueMs = Math.Min(dueMs, Limits.DueMsMax) };
@@ -154,16 +154,16 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
     private long FirstToRun(long firstMs, long lastMs)
     {
         var lateMs = nowMs - DueOf(lastMs);
-        if (rules.Misfire != ScheduleMisfire.All)
+        if (policy.Misfire != ScheduleMisfire.All)
         {
-            var isInWindow = rules.WindowMs == 0 || lateMs <= rules.WindowMs;
-            var mayBeLate = rules.Misfire == ScheduleMisfire.Latest && isInWindow;
+            var isInWindow = policy.WindowMs == 0 || lateMs <= policy.WindowMs;
+            var mayBeLate = policy.Misfire == ScheduleMisfire.Latest && isInWindow;
             return mayBeLate || lateMs <= MisfireThresholdMs ? lastMs : lastMs + 1;
         }
 
-        var windowMs = Math.Max(MisfireThresholdMs, rules.WindowMs == 0 ? MissedWindowMsDefault : rules.WindowMs);
+        var windowMs = Math.Max(MisfireThresholdMs, policy.WindowMs == 0 ? MissedWindowMsDefault : policy.WindowMs);
         var runsFromMs = lastMs + 1;
-        var countMax = rules.MissedMax == 0 ? Limits.MissedMaxDefault : rules.MissedMax;
+        var countMax = policy.MissedMax == 0 ? Limits.MissedMaxDefault : policy.MissedMax;
         for (var count = 0; count < countMax; count++)
         {
             if (!TryPrevious(runsFromMs, out var earlierMs) || earlierMs < firstMs
@@ -179,27 +179,27 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
     }
 
     private OccurrenceKind KindOf(long lastMs) =>
-        rules.Misfire == ScheduleMisfire.All ? OccurrenceKind.CatchUp
+        policy.Misfire == ScheduleMisfire.All ? OccurrenceKind.CatchUp
         : nowMs - DueOf(lastMs) <= MisfireThresholdMs ? OccurrenceKind.OnTime
         : OccurrenceKind.Late;
 
-    private ScheduleStep Take(in ScheduleStep step, long firstMs, OccurrenceKind kind, long untilMs)
+    private ScheduleStep PlanUntil(in ScheduleStep step, long firstMs, OccurrenceKind kind, long untilMs)
     {
         var occurrences = new List<PlannedOccurrence>();
-        var (fireTimeMs, isThere) = (firstMs, true);
-        while (isThere && fireTimeMs <= untilMs && occurrences.Count < OccurrencesMax)
+        var (fireTimeMs, exists) = (firstMs, true);
+        while (exists && fireTimeMs <= untilMs && occurrences.Count < OccurrencesMax)
         {
             occurrences.Add(new PlannedOccurrence(fireTimeMs, fireTimeMs, kind) { Day = DayOf(fireTimeMs) });
-            isThere = TryNext(fireTimeMs, out fireTimeMs);
+            exists = TryNext(fireTimeMs, out fireTimeMs);
         }
 
-        return step with { Occurrences = [.. occurrences], IsLast = !isThere };
+        return step with { Occurrences = [.. occurrences], IsLast = !exists };
     }
 
     private ScheduleStep Skip(in ScheduleStep step, long firstMs, long lastMs)
     {
         var days = new Stack<int>();
-        for (var (ms, isThere) = (lastMs, true); isThere && ms >= firstMs && days.Count < Limits.DaysPerSkip;)
+        for (var (ms, exists) = (lastMs, true); exists && ms >= firstMs && days.Count < Limits.DaysPerSkip;)
         {
             var day = DayOf(ms);
             if (!days.TryPeek(out var later) || day < later)
@@ -207,17 +207,17 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
                 days.Push(day);
             }
 
-            isThere = TryPrevious(Math.Min(ms, calendar.EndOfDay(day - 1) - epochUnixMs), out ms);
+            exists = TryPrevious(Math.Min(ms, schedule.EndOfDay(day - 1) - epochUnixMs), out ms);
         }
 
         return step with { Skipped = Count(firstMs, lastMs), SkippedDays = [.. days] };
     }
 
-    private int DayOf(long ms) => calendar.DayOf(ms + epochUnixMs);
+    private int DayOf(long ms) => schedule.DayOf(ms + epochUnixMs);
 
     private SkippedOccurrences Count(long firstMs, long lastMs)
     {
-        if (calendar.CountWithin(firstMs + epochUnixMs, lastMs + epochUnixMs) is { } known)
+        if (schedule.CountWithin(firstMs + epochUnixMs, lastMs + epochUnixMs) is { } known)
         {
             return new SkippedOccurrences(firstMs, lastMs, (int)Math.Min(known, int.MaxValue), known > int.MaxValue);
         }
@@ -238,18 +238,18 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
     /// Returns an occurrence's due time: its fire time plus a jitter offset derived from the schedule ID. The result is
     /// always before the next occurrence.
     /// </summary>
-    private long DueOf(long fireTimeMs) => rules.JitterMs == 0
+    private long DueOf(long fireTimeMs) => policy.JitterMs == 0
         ? fireTimeMs
-        : Delayed(fireTimeMs, TryNext(fireTimeMs, out var nextMs) ? nextMs : null);
+        : WithJitter(fireTimeMs, TryNext(fireTimeMs, out var nextMs) ? nextMs : null);
 
-    private long EarlyOf(long fireTimeMs) => calendar.EarlyMs == 0 ? 0
-        : TryPrevious(fireTimeMs, out var beforeMs) ? Math.Min(calendar.EarlyMs, (fireTimeMs - beforeMs) / 2)
-        : calendar.EarlyMs;
+    private long LeadTimeOf(long fireTimeMs) => schedule.EarlyMs == 0 ? 0
+        : TryPrevious(fireTimeMs, out var beforeMs) ? Math.Min(schedule.EarlyMs, (fireTimeMs - beforeMs) / 2)
+        : schedule.EarlyMs;
 
-    private long Delayed(long fromMs, long? beforeMs)
+    private long WithJitter(long fromMs, long? beforeMs)
     {
-        var jitterMs = Math.Min(rules.JitterMs, beforeMs - fromMs ?? long.MaxValue);
-        return jitterMs == 0 ? fromMs : fromMs + (long)(HashMixer.Mix((ulong)_schedule) % (ulong)jitterMs);
+        var jitterMs = Math.Min(policy.JitterMs, beforeMs - fromMs ?? long.MaxValue);
+        return jitterMs == 0 ? fromMs : fromMs + (long)(HashMixer.Mix((ulong)_scheduleId) % (ulong)jitterMs);
     }
 
     // The last occurrence whose jittered due time is at or before the given time. Stepping back once is enough, because
@@ -264,14 +264,14 @@ internal sealed class OccurrencePlanner(ISchedule calendar, SchedulePolicy rules
 
     private bool TryNext(long afterMs, out long fireTimeMs)
     {
-        var isFound = calendar.TryNext(afterMs + epochUnixMs, out fireTimeMs);
+        var isFound = schedule.TryNext(afterMs + epochUnixMs, out fireTimeMs);
         fireTimeMs -= epochUnixMs;
         return isFound;
     }
 
     private bool TryPrevious(long beforeMs, out long fireTimeMs)
     {
-        var isFound = calendar.TryPrevious(beforeMs + epochUnixMs, out fireTimeMs);
+        var isFound = schedule.TryPrevious(beforeMs + epochUnixMs, out fireTimeMs);
         fireTimeMs -= epochUnixMs;
         return isFound;
     }

@@ -15,7 +15,7 @@ internal sealed partial class ScheduleDriver(
     ProposalLanes lanes,
     Dispatcher dispatcher,
     BlockPlanner planner,
-    BackgroundTasks own,
+    BackgroundTasks tasks,
     TimeProvider time,
     LeaderOptions options,
     ILogger logger) : ILeaderPart
@@ -23,36 +23,36 @@ internal sealed partial class ScheduleDriver(
     // The maximum number of schedules planned together as one block. Each schedule writes one or two store records, so
     // a block is about as much work as one log entry should hold. The limit also keeps the block's arrays off the large
     // object heap.
-    private const int TogetherMax = 350;
+    private const int BlockSchedulesMax = 350;
 
     // The maximum number of schedule blocks in progress at a time. Several are allowed so that computing one block
     // overlaps with replicating another.
     private const int BlocksMax = 8;
 
-    private static readonly TimeSpan FullPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DiskFullDelay = TimeSpan.FromSeconds(1);
 
-    private readonly HashSet<long> _underway = [];
-    private readonly Queue<PlanningBlock> _costly = new();
-    private bool _isAtCostly;
+    private readonly HashSet<long> _inProgress = [];
+    private readonly Queue<PlanningBlock> _expensive = new();
+    private bool _isPlanningExpensive;
     private bool _isActive;
-    private bool _isLookPlanned;
-    private bool _isWaitingForQuiet;
+    private bool _isScanScheduled;
+    private bool _isWaitingForIdle;
     private bool _isWaitingForCapacity;
     private int _blocks;
     private int _zones;
 
     // The cursor of the scan for occurrences planned with older time zone data; -1 when the scan is done.
     private int _outdatedFrom = -1;
-    private TaskCompletionSource _block = new();
+    private TaskCompletionSource _blockCompletion = new();
 
     public void Begin(in TermStart start)
     {
         _isActive = true;
         _zones = host.Read(static engine => engine.Planning.Zones.Number);
         _outdatedFrom = 0;
-        if (_zones == 0 && options.Calendar?.Own is { } zones)
+        if (_zones == 0 && options.Calendar?.DefaultZones is { } zones)
         {
-            own.Watch(InstallAsync(zones));
+            tasks.Watch(InstallAsync(zones));
         }
 
         Wake();
@@ -61,12 +61,12 @@ internal sealed partial class ScheduleDriver(
     public void End()
     {
         _isActive = false;
-        foreach (var work in _costly)
+        foreach (var work in _expensive)
         {
             Release(work);
         }
 
-        _costly.Clear();
+        _expensive.Clear();
         EndBlock();
     }
 
@@ -82,33 +82,33 @@ internal sealed partial class ScheduleDriver(
     /// Completes when the next block of schedules is planned, or immediately if none needs planning. Schedules with no
     /// armed occurrence are planned first.
     /// </summary>
-    public Task NextBlockAsync() => _blocks > 0 || _isLookPlanned ? _block.Task : Task.CompletedTask;
+    public Task NextBlockAsync() => _blocks > 0 || _isScanScheduled ? _blockCompletion.Task : Task.CompletedTask;
 
     // Schedules a scan for schedules that need planning. The scan is posted rather than run inline, because the async
     // methods that it starts call Wake again, sometimes synchronously, and could recurse until the stack overflows.
     private void Wake()
     {
-        if (!_isLookPlanned)
+        if (!_isScanScheduled)
         {
-            _isLookPlanned = true;
-            own.Post(Look);
+            _isScanScheduled = true;
+            tasks.Post(Scan);
         }
     }
 
-    private void Look()
+    private void Scan()
     {
-        _isLookPlanned = false;
+        _isScanScheduled = false;
         if (_isActive && options.IsFull())
         {
-            own.Watch(WakeLaterAsync());
+            tasks.Watch(WakeLaterAsync());
         }
         else
         {
             while (_isActive && _blocks < BlocksMax
-                && options.Calendar is not null && Take() is { Needed.Count: > 0 } work)
+                && options.Calendar is not null && SelectBlock() is { Requests.Count: > 0 } work)
             {
                 _blocks++;
-                own.Watch(RunAsync(options.Calendar, work));
+                tasks.Watch(RunAsync(options.Calendar, work));
             }
         }
 
@@ -120,8 +120,8 @@ internal sealed partial class ScheduleDriver(
 
     private void EndBlock()
     {
-        var ended = _block;
-        _block = new TaskCompletionSource();
+        var ended = _blockCompletion;
+        _blockCompletion = new TaskCompletionSource();
         ended.TrySetResult();
     }
 
@@ -129,25 +129,25 @@ internal sealed partial class ScheduleDriver(
     /// Selects the most urgent schedules that are not already being planned. While the dispatcher is busy, selects only
     /// schedules that have run out of planned occurrences, so that planning does not slow it down.
     /// </summary>
-    private PlanningBlock Take()
+    private PlanningBlock SelectBlock()
     {
         var isBusy = dispatcher.HasHotQueues;
         var work = host.Read(engine => new PlanningBlock(
-            engine.Planning.NeededOccurrences(TogetherMax, _underway, withoutAnyOnly: isBusy, EntryWriter.BytesMax),
+            engine.Planning.ListUnplanned(BlockSchedulesMax, _inProgress, unarmedOnly: isBusy, EntryWriter.BytesMax),
             engine.EpochUnixMs, engine.Planning.Zones));
         _outdatedFrom = work.Zones.Number == _zones ? _outdatedFrom : 0;
         _zones = work.Zones.Number;
-        if (work.Needed.Count == 0 && _blocks == 0)
+        if (work.Requests.Count == 0 && _blocks == 0)
         {
-            work = work with { Needed = TakeOutdated() };
+            work = work with { Requests = SelectOutdated() };
         }
 
         if (isBusy)
         {
-            own.Watch(WakeWhenQuietAsync());
+            tasks.Watch(WakeWhenIdleAsync());
         }
 
-        _underway.UnionWith(work.Needed.Select(static schedule => schedule.Schedule));
+        _inProgress.UnionWith(work.Requests.Select(static schedule => schedule.Schedule));
         return work;
     }
 
@@ -156,32 +156,32 @@ internal sealed partial class ScheduleDriver(
         if (!_isWaitingForCapacity)
         {
             _isWaitingForCapacity = true;
-            await Task.Delay(FullPause, time);
+            await Task.Delay(DiskFullDelay, time);
             _isWaitingForCapacity = false;
             Wake();
         }
     }
 
-    private async Task WakeWhenQuietAsync()
+    private async Task WakeWhenIdleAsync()
     {
-        if (!_isWaitingForQuiet)
+        if (!_isWaitingForIdle)
         {
-            _isWaitingForQuiet = true;
-            await dispatcher.WhenQuietAsync();
-            _isWaitingForQuiet = false;
+            _isWaitingForIdle = true;
+            await dispatcher.WhenIdleAsync();
+            _isWaitingForIdle = false;
             Wake();
         }
     }
 
     // Selects schedules whose occurrences were planned with older time zone data. They are replanned last, because they
     // already have upcoming occurrences.
-    private IReadOnlyList<PlanningRequest> TakeOutdated()
+    private IReadOnlyList<PlanningRequest> SelectOutdated()
     {
         IReadOnlyList<PlanningRequest> outdated = [];
         while (_outdatedFrom >= 0 && outdated.Count == 0)
         {
             (outdated, _outdatedFrom) =
-                host.Read(engine => engine.Planning.OutdatedOccurrences(_outdatedFrom, TogetherMax));
+                host.Read(engine => engine.Planning.ListOutdated(_outdatedFrom, BlockSchedulesMax));
         }
 
         return outdated;
@@ -202,11 +202,11 @@ internal sealed partial class ScheduleDriver(
 
     private async Task RunAsync(ICalendar calendar, PlanningBlock work)
     {
-        var needed = work.Needed;
-        List<PlanningRequest> costly = [];
+        var requests = work.Requests;
+        List<PlanningRequest> expensive = [];
         try
         {
-            costly = await PlanAsync(calendar, work);
+            expensive = await PlanAsync(calendar, work);
         }
         catch (Exception error)
         {
@@ -214,15 +214,15 @@ internal sealed partial class ScheduleDriver(
             // came from the scan for outdated time zone data, restart the scan to find them again.
             if (error is not (NotLeaderException or CommitUnknownException))
             {
-                Log.CannotPlan(logger, needed.Count, error);
+                Log.CannotPlan(logger, requests.Count, error);
             }
 
-            _outdatedFrom = needed[0].ReplacesMs is null ? _outdatedFrom : 0;
+            _outdatedFrom = requests[0].ReplacesMs is null ? _outdatedFrom : 0;
             await Task.Delay(options.RetryDelay, time);
         }
 
         Release(work);
-        SetApart(calendar, work, costly);
+        DeferExpensive(calendar, work, expensive);
         _blocks--;
         Invariant.Holds(_blocks >= 0);
         EndBlock();
@@ -230,44 +230,44 @@ internal sealed partial class ScheduleDriver(
     }
 
     private void Release(PlanningBlock work) =>
-        _underway.ExceptWith(work.Needed.Select(static schedule => schedule.Schedule));
+        _inProgress.ExceptWith(work.Requests.Select(static schedule => schedule.Schedule));
 
-    private void SetApart(ICalendar calendar, PlanningBlock work, List<PlanningRequest> costly)
+    private void DeferExpensive(ICalendar calendar, PlanningBlock work, List<PlanningRequest> expensive)
     {
-        foreach (var schedule in costly.Where(_ => _isActive))
+        foreach (var schedule in expensive.Where(_ => _isActive))
         {
-            _underway.Add(schedule.Schedule);
-            _costly.Enqueue(work with { Needed = [schedule], IsCostly = true });
+            _inProgress.Add(schedule.Schedule);
+            _expensive.Enqueue(work with { Requests = [schedule], IsExpensive = true });
         }
 
-        if (!_isAtCostly)
+        if (!_isPlanningExpensive)
         {
-            own.Watch(RunCostlyAsync(calendar));
+            tasks.Watch(RunExpensiveAsync(calendar));
         }
     }
 
-    private async Task RunCostlyAsync(ICalendar calendar)
+    private async Task RunExpensiveAsync(ICalendar calendar)
     {
-        _isAtCostly = true;
-        while (_costly.TryDequeue(out var work))
+        _isPlanningExpensive = true;
+        while (_expensive.TryDequeue(out var work))
         {
             _blocks++;
             await RunAsync(calendar, work);
         }
 
-        _isAtCostly = false;
+        _isPlanningExpensive = false;
     }
 
     /// <returns>The schedules skipped as too expensive to compute.</returns>
     private async Task<List<PlanningRequest>> PlanAsync(ICalendar calendar, PlanningBlock work)
     {
-        var (needed, _, zones) = work;
-        var (steps, costly) = await planner.PlanAsync(calendar, work);
-        var isDone = costly.Count > 0;
+        var (requests, _, zones) = work;
+        var (steps, expensive) = await planner.PlanAsync(calendar, work);
+        var isDone = expensive.Count > 0;
         if (steps.Length > 0)
         {
             var applied = await lanes.ProposeAsync(new PlanOccurrences(steps) { Zones = zones.Number });
-            if (needed[0].ReplacesMs is not null
+            if (requests[0].ReplacesMs is not null
                 && Array.Exists(applied.Result.Items, static item => item.Code == ResultCode.RevisionConflict))
             {
                 // A schedule changed while it was being replanned, so restart the scan for occurrences planned with
@@ -286,7 +286,7 @@ internal sealed partial class ScheduleDriver(
             await Task.Delay(options.RetryDelay, time);
         }
 
-        return costly;
+        return expensive;
     }
 
     // The engine would reject an out-of-bounds step on every retry, and the retries would fill the log and displace

@@ -21,5 +21,5 @@ public interface IWorkerSink
     /// <see cref="DisconnectReason.SessionExpired"/> and <see cref="DisconnectReason.Goodbye"/> mean that the session
     /// is closed too.
     /// </summary>
-    void Ended(string reason);
+    void OnClosed(string reason);
 }

@@ -7,7 +7,7 @@ namespace Sched.Leader;
 /// </summary>
 internal sealed class LiveSession(SessionView view, long lastSeenAt)
 {
-    private const int MarksMin = 16;
+    private const int PruneThresholdMin = 16;
 
     // How long to remember that the worker rejected a job type. Rejected jobs are redelivered within a minute, so three
     // minutes is enough.
@@ -24,11 +24,11 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public long TtlMs => view.TtlMs;
     public IReadOnlyList<uint> Queues => view.Queues;
 
-    /// <summary>See <see cref="WorkerHello.IsForOneTake"/>.</summary>
-    public bool IsForOneTake { get; set; }
+    /// <summary>See <see cref="WorkerHello.IsSinglePoll"/>.</summary>
+    public bool IsSinglePoll { get; set; }
 
-    /// <summary>See <see cref="WorkerHello.IsWithoutStream"/>.</summary>
-    public bool IsWithoutStream { get; set; }
+    /// <summary>See <see cref="WorkerHello.IsPolling"/>.</summary>
+    public bool IsPolling { get; set; }
 
     /// <summary>See <see cref="WorkerHello.DeclaredSlots"/>.</summary>
     public int? DeclaredSlots { get; set; }
@@ -51,13 +51,13 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
         set
         {
             field = value;
-            HasSpoken |= value is not null;
+            HasConnected |= value is not null;
             IsAbandoned &= value is null;
         }
     }
 
     /// <summary>True once the worker has connected to this leader.</summary>
-    public bool HasSpoken { get; private set; }
+    public bool HasConnected { get; private set; }
 
     /// <summary>
     /// Whether a lease that is missing from <see cref="Started"/> has not started. That is unknown for a session from
@@ -80,7 +80,7 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     /// <summary>
     /// The fencing tokens of leases that the worker is releasing. These leases are not resent if the worker reconnects.
     /// </summary>
-    public HashSet<long> GivenBack { get; } = [];
+    public HashSet<long> Releasing { get; } = [];
 
     public int Slots { get; set; }
     public int Prefetch { get; set; }
@@ -112,20 +112,20 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     public bool HasRejectedType(long nowMs) => _rejectsTypesUntilMs - nowMs is > 0 and <= RejectionRememberedMs;
 
     /// <summary>Call this when acks are accepted, which ends their leases.</summary>
-    public void Finished(AckRuns ack, long nowMs)
+    public void RecordAck(AckRuns ack, long nowMs)
     {
         _finished.Add(ack.Count + ack.Items.Length, nowMs);
         for (var i = 0; i < ack.Count; i++)
         {
             if ((ack.Bitmap.Span[i >> 3] & (1 << (i & 7))) != 0)
             {
-                Forget(ack.FirstToken.Plus(i));
+                RemoveLease(ack.FirstToken.Plus(i));
             }
         }
 
         foreach (var item in ack.Items)
         {
-            Forget(item.Token);
+            RemoveLease(item.Token);
             if (item.AckType == AckType.UnsupportedType)
             {
                 _rejectsTypesUntilMs = nowMs + RejectionRememberedMs;
@@ -134,13 +134,13 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
     }
 
     /// <summary>The size at which the Started set is pruned of stale fencing tokens.</summary>
-    public int MarksMax { get; private set; } = MarksMin;
+    public int PruneThreshold { get; private set; } = PruneThresholdMin;
 
     /// <summary>
     /// Prunes Started to the fencing tokens of the given leases, so that a worker cannot exhaust memory by reporting
     /// bogus tokens. Called whenever the set has doubled in size.
     /// </summary>
-    public void KeepOnly(List<LeaseView> leases)
+    public void PruneStarted(List<LeaseView> leases)
     {
         Started.IntersectWith(leases.Select(static lease => lease.Token.Value));
         Started.TrimExcess();
@@ -149,11 +149,11 @@ internal sealed class LiveSession(SessionView view, long lastSeenAt)
             Progress.Remove(token);
         }
 
-        MarksMax = MarksMin + (2 * Started.Count);
+        PruneThreshold = PruneThresholdMin + (2 * Started.Count);
     }
 
     /// <summary>Forgets a lease that has ended.</summary>
-    public void Forget(FencingToken token)
+    public void RemoveLease(FencingToken token)
     {
         Started.Remove(token.Value);
         Progress.Remove(token.Value);

@@ -12,16 +12,16 @@ public sealed class SessionConnection
     private readonly SessionTracker _tracker;
     private readonly LiveSession _session;
 
-    internal SessionConnection(SessionTracker tracker, LiveSession session, WorkerSendQueue outbox, long sinceIndex)
+    internal SessionConnection(SessionTracker tracker, LiveSession session, WorkerSendQueue sendQueue, long sinceIndex)
     {
-        (_tracker, _session, Outbox, SinceIndex) = (tracker, session, outbox, sinceIndex);
+        (_tracker, _session, SendQueue, SinceIndex) = (tracker, session, sendQueue, sinceIndex);
         Id = SessionIds.TextOf(session.Id);
     }
 
     public string Id { get; }
 
-    /// <summary>See <see cref="SessionIds.ShownOf"/>.</summary>
-    public string ShownId => SessionIds.ShownOf(_session.Id);
+    /// <summary>See <see cref="SessionIds.DisplayIdOf"/>.</summary>
+    public string DisplayId => SessionIds.DisplayIdOf(_session.Id);
 
     public uint Number => _session.Number;
 
@@ -35,7 +35,7 @@ public sealed class SessionConnection
     /// <summary>The fencing tokens of leases that the worker claimed on connecting but no longer holds.</summary>
     public IReadOnlyList<long> LostTokens { get; init; } = [];
 
-    internal WorkerSendQueue Outbox { get; }
+    internal WorkerSendQueue SendQueue { get; }
 
     /// <summary>
     /// The log index at which the connection opened. Leases granted up to it were handled during the handshake; later
@@ -63,7 +63,7 @@ public sealed class SessionConnection
     {
         if (IsCurrent)
         {
-            _tracker.Mark(_session, tokens);
+            _tracker.MarkStarted(_session, tokens);
         }
     }
 
@@ -82,7 +82,7 @@ public sealed class SessionConnection
         var ack = new AckRuns(_session.Number, first, count, bitmap, items) { MeanRunUs = meanRunUs };
         var applied = await _tracker.ProposeAsync(ack);
         var outcome = AckOutcome.Of(ack, applied.Result);
-        _session.Finished(ack, applied.ClockMs);
+        _session.RecordAck(ack, applied.ClockMs);
         return outcome;
     }
 
@@ -107,9 +107,9 @@ public sealed class SessionConnection
 
         // Record the started runs in the session as well, so that the information is not lost if the release fails to
         // commit.
-        _tracker.Mark(_session, started);
+        _tracker.MarkStarted(_session, started);
         long[] tokens = [.. runs.Select(static run => run.Token.Value)];
-        _session.GivenBack.UnionWith(tokens);
+        _session.Releasing.UnionWith(tokens);
         try
         {
             var all = started.Union(tokens.Where(_session.Started.Contains)).Order();
@@ -121,7 +121,7 @@ public sealed class SessionConnection
         }
         finally
         {
-            _session.GivenBack.ExceptWith(tokens);
+            _session.Releasing.ExceptWith(tokens);
         }
     }
 
@@ -130,7 +130,7 @@ public sealed class SessionConnection
         await _tracker.ProposeAsync(release);
         foreach (var run in release.Runs)
         {
-            _session.Forget(run.Token);
+            _session.RemoveLease(run.Token);
         }
     }
 
@@ -153,7 +153,7 @@ public sealed class SessionConnection
     /// <summary>Reports a lost connection. The session can be resumed until it expires.</summary>
     public void Disconnected()
     {
-        Outbox.Close();
+        SendQueue.Close();
         if (IsCurrent)
         {
             _tracker.Detach(_session);

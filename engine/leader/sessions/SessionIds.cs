@@ -15,7 +15,7 @@ public static class SessionIds
     /// Returns the first half of the session ID, for display. The full ID is kept secret because it would let another
     /// client resume the session.
     /// </summary>
-    public static string ShownOf(SessionId id) => TextOf(id)[..Digits];
+    public static string DisplayIdOf(SessionId id) => TextOf(id)[..Digits];
 
     public static bool TryParse(string text, out SessionId id)
     {

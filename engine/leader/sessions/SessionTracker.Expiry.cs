@@ -5,7 +5,7 @@ namespace Sched.Leader;
 
 internal sealed partial class SessionTracker
 {
-    private static readonly TimeSpan AwakeEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     // The idle time after which a session with no connection and no leases expires. Needed because polling workers
     // never close their sessions.
@@ -16,12 +16,12 @@ internal sealed partial class SessionTracker
     private void ArmExpiry(TimeSpan wait)
     {
         var now = _time.GetTimestamp();
-        wait = wait > ShortestWait ? wait : ShortestWait;
+        wait = wait > WaitMin ? wait : WaitMin;
         if (_expiryWait is null || wait < _expiryWait - _time.GetElapsedTime(_expiryArmedAt, now))
         {
             _expiryWait = wait;
             _expiryArmedAt = now;
-            _expiry.Change(wait, Timeout.InfiniteTimeSpan);
+            _expiryTimer.Change(wait, Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -30,18 +30,18 @@ internal sealed partial class SessionTracker
         if (_sessions.Count > 0)
         {
             ArmExpiry(_sessions.Values.Min(session => session.IsExpiring ? session.Timeout
-                : LeftOf(session) > IdleMax ? IdleMax
-                : LeftOf(session)));
+                : TimeLeftOf(session) > IdleMax ? IdleMax
+                : TimeLeftOf(session)));
         }
     }
 
-    private TimeSpan LeftOf(LiveSession session) => session.Timeout - _time.GetElapsedTime(session.LastSeenAt);
+    private TimeSpan TimeLeftOf(LiveSession session) => session.Timeout - _time.GetElapsedTime(session.LastSeenAt);
 
-    private void StayAwake()
+    private void OnTick()
     {
         ExtendAfterStall();
-        _awakeAt = _time.GetTimestamp();
-        _dispatcher.LookAgain();
+        _lastTickAt = _time.GetTimestamp();
+        _dispatcher.Recheck();
     }
 
     // Extends all session deadlines after a stall, so that workers do not expire because the leader could not accept
@@ -49,21 +49,21 @@ internal sealed partial class SessionTracker
     private void ExtendAfterStall()
     {
         var now = _time.GetTimestamp();
-        var stood = _time.GetElapsedTime(_awakeAt, now) - (_options.IsDiskHung() ? TimeSpan.Zero : AwakeEvery);
-        if (stood < ShortestWait)
+        var stalled = _time.GetElapsedTime(_lastTickAt, now) - (_options.IsDiskHung() ? TimeSpan.Zero : TickInterval);
+        if (stalled < WaitMin)
         {
             return;
         }
 
-        _awakeAt = now;
-        var ticks = (long)(stood.TotalSeconds * _time.TimestampFrequency);
+        _lastTickAt = now;
+        var ticks = (long)(stalled.TotalSeconds * _time.TimestampFrequency);
         foreach (var session in _sessions.Values)
         {
             session.LastSeenAt = Math.Min(session.LastSeenAt + ticks, now);
         }
     }
 
-    private void ExpireSilent()
+    private void ExpireUnresponsive()
     {
         ExtendAfterStall();
         _expiryWait = null;
@@ -73,12 +73,12 @@ internal sealed partial class SessionTracker
             if (!session.IsExpiring && session.Connection is null && silent >= IdleMax
                 && LeasesOf(session).Leases.Count == 0)
             {
-                _own.Watch(ExpireAsync(session));
+                _tasks.Watch(ExpireAsync(session));
             }
-            else if (!session.IsExpiring && LeftOf(session) <= TimeSpan.Zero)
+            else if (!session.IsExpiring && TimeLeftOf(session) <= TimeSpan.Zero)
             {
-                Log.Silent(_logger, SessionIds.ShownOf(session.Id), (long)silent.TotalMilliseconds);
-                _own.Watch(ExpireAsync(session));
+                Log.Silent(_logger, SessionIds.DisplayIdOf(session.Id), (long)silent.TotalMilliseconds);
+                _tasks.Watch(ExpireAsync(session));
             }
         }
 
@@ -94,8 +94,10 @@ internal sealed partial class SessionTracker
         {
             try
             {
-                var expire =
-                    new ExpireSession(session.Number, MarksOf(session)) { IsStartUnknown = !session.AreStartsKnown };
+                var expire = new ExpireSession(session.Number, StartedTokensOf(session))
+                {
+                    IsStartUnknown = !session.AreStartsKnown,
+                };
                 var applied = await ProposeAsync(expire);
                 if (applied.Result.Code != ResultCode.Partial)
                 {
@@ -110,17 +112,17 @@ internal sealed partial class SessionTracker
         }
     }
 
-    private FencingToken[] MarksOf(LiveSession session)
+    private FencingToken[] StartedTokensOf(LiveSession session)
     {
-        var marks = new List<FencingToken>();
+        var tokens = new List<FencingToken>();
         foreach (var lease in LeasesOf(session).Leases)
         {
             if (session.Started.Contains(lease.Token.Value))
             {
-                marks.Add(lease.Token);
+                tokens.Add(lease.Token);
             }
         }
 
-        return [.. marks.Order()];
+        return [.. tokens.Order()];
     }
 }

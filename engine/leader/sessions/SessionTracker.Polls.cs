@@ -23,8 +23,8 @@ internal sealed partial class SessionTracker
         item = item with { RunMs = (int)Math.Clamp(ranMs, 0, int.MaxValue) };
         var ack = new AckRuns(number, FencingToken.None, 0, default, [item]) { MeanRunUs = 1_000 * item.RunMs };
         var applied = await ProposeAsync(ack);
-        session?.Finished(ack, applied.ClockMs);
-        NoteLeaseEnd(session);
+        session?.RecordAck(ack, applied.ClockMs);
+        OnLeaseEnded(session);
         return AckOutcome.Of(ack, applied.Result).Rejected is [var rejected, ..] ? rejected.Code : ResultCode.Done;
     }
 
@@ -39,8 +39,8 @@ internal sealed partial class SessionTracker
 
         var session = _sessions.GetValueOrDefault(number);
         var applied = await ProposeAsync(new ReleaseRuns(number, [run]) { Started = [run.Token] });
-        session?.Forget(run.Token);
-        NoteLeaseEnd(session);
+        session?.RemoveLease(run.Token);
+        OnLeaseEnded(session);
         return applied.Result.Items is [var item] ? item.Code : applied.Result.Code;
     }
 
@@ -80,11 +80,11 @@ internal sealed partial class SessionTracker
             return false;
         }
 
-        if (!session.HasSpoken)
+        if (!session.HasConnected)
         {
             // An earlier leader granted all these leases, and a polling worker starts every job that it receives.
-            Mark(session, [.. LeasesOf(session).Leases.Select(static lease => lease.Token.Value)]);
-            (session.Address, session.IsWithoutStream, session.IsAbandoned) = (address, true, false);
+            MarkStarted(session, [.. LeasesOf(session).Leases.Select(static lease => lease.Token.Value)]);
+            (session.Address, session.IsPolling, session.IsAbandoned) = (address, true, false);
         }
 
         session.DeclaredSlots = slots ?? session.DeclaredSlots;
@@ -95,9 +95,10 @@ internal sealed partial class SessionTracker
     /// <summary>Closes a single-use session once it has neither an open poll nor a running job.</summary>
     public void CloseIfDone(LiveSession session)
     {
-        if (session is { IsForOneTake: true, IsExpiring: false, Connection: null } && MarksOf(session).Length == 0)
+        if (session is { IsSinglePoll: true, IsExpiring: false, Connection: null }
+            && StartedTokensOf(session).Length == 0)
         {
-            _own.Watch(EndAsync(session, DisconnectReason.Goodbye));
+            _tasks.Watch(EndAsync(session, DisconnectReason.Goodbye));
         }
     }
 
@@ -105,7 +106,7 @@ internal sealed partial class SessionTracker
     private uint NumberOf(SessionId id) =>
         _host.Read(engine => engine.Sessions.TryFind(id, out var number) ? number : 0);
 
-    private void NoteLeaseEnd(LiveSession? session)
+    private void OnLeaseEnded(LiveSession? session)
     {
         if (session is null)
         {

@@ -7,37 +7,37 @@ internal sealed partial class SessionTracker
 {
     private SessionConnection Resume(LiveSession session, string caller, WorkerHello hello, IWorkerSink sink)
     {
-        var replaced = session.Connection?.Outbox;
+        var replaced = session.Connection?.SendQueue;
         Detach(session);
         replaced?.End(DisconnectReason.Replaced);
 
         // Read the leases and the applied log index atomically. Leases granted later have a greater index and are sent
         // through the normal path, so none is missed or sent twice.
         var (index, all) = LeasesOf(session);
-        var leases = all.FindAll(lease => !session.GivenBack.Contains(lease.Token.Value));
+        var leases = all.FindAll(lease => !session.Releasing.Contains(lease.Token.Value));
         var held = leases.Select(static lease => lease.Token.Value).ToHashSet();
         session.LastSeenAt = _time.GetTimestamp();
         (session.Address, session.DeclaredSlots) = (hello.Address ?? caller, hello.DeclaredSlots);
-        (session.Types, session.IsWithoutStream) = (hello.Types, hello.IsWithoutStream);
-        session.IsForOneTake = hello.IsForOneTake;
+        (session.Types, session.IsPolling) = (hello.Types, hello.IsPolling);
+        session.IsSinglePoll = hello.IsSinglePoll;
 
         // A polling worker starts every job that it receives, and any earlier poll may have delivered these.
-        session.Started.UnionWith(hello.IsWithoutStream ? held : hello.StartedTokens.Where(held.Contains));
-        session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), index)
+        session.Started.UnionWith(hello.IsPolling ? held : hello.StartedTokens.Where(held.Contains));
+        session.Connection = new SessionConnection(this, session, NewSendQueue(session, sink), index)
         {
             Resumed = true,
             LostTokens = [.. hello.HeldTokens.Where(token => !held.Contains(token))],
         };
-        SendAgain(session.Connection, leases, hello.HeldTokens);
+        Redeliver(session.Connection, leases, hello.HeldTokens);
         if (session.IsDrained)
         {
-            session.Connection.Outbox.Drain();
+            session.Connection.SendQueue.Drain();
         }
 
         return session.Connection;
     }
 
-    private WorkerSendQueue NewOutbox(LiveSession session, IWorkerSink sink) =>
+    private WorkerSendQueue NewSendQueue(LiveSession session, IWorkerSink sink) =>
         new(sink, _payloads, leases => SnoozeAsync(session, leases), _logger);
 
     // Releases leases whose job records are corrupt, so that they do not occupy worker slots. Acking them as an
@@ -60,15 +60,15 @@ internal sealed partial class SessionTracker
 
     // Resends the session's leases that the reconnecting worker did not report as held, which means that it never
     // received them.
-    private static void SendAgain(SessionConnection connection, List<LeaseView> leases, long[] named)
+    private static void Redeliver(SessionConnection connection, List<LeaseView> leases, long[] heldTokens)
     {
-        var known = named.ToHashSet();
+        var known = heldTokens.ToHashSet();
         var unknown = leases.Where(lease => !known.Contains(lease.Token.Value));
         foreach (var queue in unknown.GroupBy(static lease => lease.Queue))
         {
             foreach (var part in queue.Chunk(Limits.RunsPerGrant))
             {
-                connection.Outbox.Add(part);
+                connection.SendQueue.Add(part);
             }
         }
     }

@@ -28,10 +28,10 @@ internal sealed partial class SessionTracker
 
     // A worker gives up its session when an outage lasts longer than the TTL, but a new leader grants every session a
     // full TTL. Names are not unique, so a match changes only what is shown, and is undone if the session resumes.
-    private void NoteAbandoned(LiveSession successor)
+    private void MarkAbandoned(LiveSession successor)
     {
         var earlier = _inherited?[successor.WorkerName].FirstOrDefault(session =>
-            session is { HasSpoken: false, IsAbandoned: false, IsExpiring: false }
+            session is { HasConnected: false, IsAbandoned: false, IsExpiring: false }
             && session.Queues.SequenceEqual(successor.Queues));
         earlier?.IsAbandoned = true;
     }
@@ -39,21 +39,21 @@ internal sealed partial class SessionTracker
     private WorkerView ViewOf(LiveSession session)
     {
         var silence = _time.GetElapsedTime(session.LastSeenAt);
-        var heardMs = NowMs - (long)silence.TotalMilliseconds;
+        var lastSeenMs = NowMs - (long)silence.TotalMilliseconds;
 
         // Workers send three keep-alives per TTL, so half a TTL of silence means that one was missed. A disconnected
         // worker also counts as unresponsive, unless it is a polling worker.
-        var isSilent = silence.TotalMilliseconds > session.TtlMs / 2
-            || (session.Connection is null && !session.IsWithoutStream);
-        var slots = session is { IsWithoutStream: true, IsDrained: false }
+        var isUnresponsive = silence.TotalMilliseconds > session.TtlMs / 2
+            || (session.Connection is null && !session.IsPolling);
+        var slots = session is { IsPolling: true, IsDrained: false }
             ? Math.Min(session.DeclaredSlots ?? Math.Max(1, session.Slots), Limits.LeasesPerSession)
             : session.Slots;
         return new WorkerView(session.Number, session.Address, session.Types, slots)
         {
-            UnresponsiveSinceMs = isSilent ? heardMs : null,
-            ExpiresMs = heardMs + (long)session.Timeout.TotalMilliseconds,
+            UnresponsiveSinceMs = isUnresponsive ? lastSeenMs : null,
+            ExpiresMs = lastSeenMs + (long)session.Timeout.TotalMilliseconds,
             Started = session.Started,
-            HasReported = session.HasSpoken,
+            HasReported = session.HasConnected,
             IsAbandoned = session.IsAbandoned,
         };
     }

@@ -13,22 +13,22 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
     // Prevents a client that keeps opening and abandoning sessions from using up the cluster's session limit.
     private const int SessionsPerClientMax = Limits.SessionsMax / 4;
 
-    private static readonly TimeSpan ShortestWait = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(100);
 
     private readonly EngineHost _host;
     private readonly ProposalLanes _lanes;
     private readonly Dispatcher _dispatcher;
     private readonly PayloadSource _payloads;
     private readonly LeaderClock _clock;
-    private readonly BackgroundTasks _own;
+    private readonly BackgroundTasks _tasks;
     private readonly TimeProvider _time;
     private readonly LeaderOptions _options;
     private readonly ILogger _logger;
-    private readonly ITimer _expiry;
-    private readonly ITimer _quorum;
-    private readonly ITimer _awake;
+    private readonly ITimer _expiryTimer;
+    private readonly ITimer _quorumTimer;
+    private readonly ITimer _tickTimer;
     private readonly SortedDictionary<uint, LiveSession> _sessions = [];
-    private readonly List<(LiveSession Session, TaskCompletionSource Answer)> _pendingKeepAlives = [];
+    private readonly List<(LiveSession Session, TaskCompletionSource Response)> _pendingKeepAlives = [];
 
     // The sessions that are being opened, by ID. A worker that chooses its own session ID may send the request twice,
     // and the second request must wait for the first.
@@ -37,7 +37,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
     private long _expiryArmedAt;
 
     // Timestamp of the last one-second tick, used to detect process pauses.
-    private long _awakeAt;
+    private long _lastTickAt;
 
     public SessionTracker(
         EngineHost host,
@@ -45,15 +45,15 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         Dispatcher dispatcher,
         PayloadSource payloads,
         LeaderClock clock,
-        BackgroundTasks own,
+        BackgroundTasks tasks,
         LeaderOptions options,
         ILogger logger)
     {
         (_host, _lanes, _dispatcher, _payloads, _clock) = (host, lanes, dispatcher, payloads, clock);
-        (_own, _time, _options, _logger) = (own, options.SilenceClock ?? own.Time, options, logger);
-        _expiry = own.NewTimer(ExpireSilent, _time);
-        _quorum = own.NewTimer(AcknowledgeKeepAlives, _time);
-        _awake = own.NewTimer(StayAwake, _time);
+        (_tasks, _time, _options, _logger) = (tasks, options.SessionClock ?? tasks.Time, options, logger);
+        _expiryTimer = tasks.NewTimer(ExpireUnresponsive, _time);
+        _quorumTimer = tasks.NewTimer(AcknowledgeKeepAlives, _time);
+        _tickTimer = tasks.NewTimer(OnTick, _time);
     }
 
     /// <summary>The current cluster time, in ms since the cluster epoch.</summary>
@@ -89,11 +89,11 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         }
 
         _inherited = _sessions.Values.ToLookup(static session => session.WorkerName, StringComparer.Ordinal);
-        _awakeAt = now;
-        _awake.Change(AwakeEvery, AwakeEvery);
-        foreach (var half in _sessions.Values.Where(static session => session.IsExpiring).ToArray())
+        _lastTickAt = now;
+        _tickTimer.Change(TickInterval, TickInterval);
+        foreach (var expiring in _sessions.Values.Where(static session => session.IsExpiring).ToArray())
         {
-            _own.Watch(ExpireAsync(half));
+            _tasks.Watch(ExpireAsync(expiring));
         }
 
         ArmExpiry();
@@ -104,17 +104,17 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
     {
         foreach (var session in _sessions.Values.ToArray())
         {
-            var outbox = session.Connection?.Outbox;
+            var sendQueue = session.Connection?.SendQueue;
             session.Connection = null;
-            outbox?.End(DisconnectReason.NotLeader);
+            sendQueue?.End(DisconnectReason.NotLeader);
         }
 
-        _awake.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         _sessions.Clear();
         _inherited = null;
         foreach (var held in _pendingKeepAlives)
         {
-            held.Answer.TrySetException(new NotLeaderException());
+            held.Response.TrySetException(new NotLeaderException());
         }
 
         _pendingKeepAlives.Clear();
@@ -122,15 +122,15 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
 
     public void OnApplied(AppliedEntry applied)
     {
-        NoteOpened(applied);
+        AddOpenedSessions(applied);
         foreach (var block in applied.Effects.Granted)
         {
-            OutboxOf(block.Session, applied.Index)?.Add(block);
+            SendQueueOf(block.Session, applied.Index)?.Add(block);
         }
 
         foreach (var group in applied.Effects.Notices.GroupBy(static notice => notice.Session))
         {
-            OutboxOf(group.Key, applied.Index)?.Add([.. group]);
+            SendQueueOf(group.Key, applied.Index)?.Add([.. group]);
         }
 
         foreach (var queue in applied.Effects.Recalled)
@@ -203,11 +203,11 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
             throw new NotLeaderException();
         }
 
-        NoteAbandoned(session);
+        MarkAbandoned(session);
         (session.Address, session.Types) = (hello.Address ?? caller, hello.Types);
-        (session.IsWithoutStream, session.IsForOneTake) = (hello.IsWithoutStream, hello.IsForOneTake);
+        (session.IsPolling, session.IsSinglePoll) = (hello.IsPolling, hello.IsSinglePoll);
         session.DeclaredSlots = hello.DeclaredSlots;
-        session.Connection = new SessionConnection(this, session, NewOutbox(session, sink), applied.Index)
+        session.Connection = new SessionConnection(this, session, NewSendQueue(session, sink), applied.Index)
         {
             LostTokens = hello.HeldTokens,
         };
@@ -237,16 +237,16 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         {
             session.IsDrained = true;
             _dispatcher.Leave(session);
-            session.Connection?.Outbox.Drain();
+            session.Connection?.SendQueue.Drain();
         }
     }
 
-    public void Mark(LiveSession session, IReadOnlyList<long> tokens)
+    public void MarkStarted(LiveSession session, IReadOnlyList<long> tokens)
     {
         session.Started.UnionWith(tokens);
-        if (session.Started.Count > session.MarksMax)
+        if (session.Started.Count > session.PruneThreshold)
         {
-            session.KeepOnly(LeasesOf(session).Leases);
+            session.PruneStarted(LeasesOf(session).Leases);
         }
     }
 
@@ -266,10 +266,10 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
             }
         }
 
-        var answer = new TaskCompletionSource();
-        _pendingKeepAlives.Add((session, answer));
-        _quorum.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
-        return answer.Task;
+        var response = new TaskCompletionSource();
+        _pendingKeepAlives.Add((session, response));
+        _quorumTimer.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
+        return response.Task;
     }
 
     /// <summary>Closes the session at the worker's request.</summary>
@@ -290,9 +290,9 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
 
     public void Dispose()
     {
-        _expiry.Dispose();
-        _quorum.Dispose();
-        _awake.Dispose();
+        _expiryTimer.Dispose();
+        _quorumTimer.Dispose();
+        _tickTimer.Dispose();
     }
 
     private static List<SessionView> ViewsOf(JobEngine engine)
@@ -309,7 +309,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         return views;
     }
 
-    private void NoteOpened(AppliedEntry applied)
+    private void AddOpenedSessions(AppliedEntry applied)
     {
         for (var i = 0; i < applied.Results.Length; i++)
         {
@@ -326,9 +326,9 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         }
     }
 
-    private WorkerSendQueue? OutboxOf(uint number, long index) =>
+    private WorkerSendQueue? SendQueueOf(uint number, long index) =>
         _sessions.GetValueOrDefault(number)?.Connection is { } connection && index > connection.SinceIndex
-            ? connection.Outbox
+            ? connection.SendQueue
             : null;
 
     private void Recall(uint queue)
@@ -336,7 +336,7 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         string[] names = [_host.Read(engine => engine.Queues.Get(queue).Name)];
         foreach (var session in _sessions.Values.Where(session => session.Queues.Contains(queue)))
         {
-            session.Connection?.Outbox.Recall(names);
+            session.Connection?.SendQueue.Recall(names);
         }
     }
 
@@ -349,9 +349,9 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
 
         session.IsExpiring = true;
         _dispatcher.Leave(session);
-        var outbox = session.Connection?.Outbox;
+        var sendQueue = session.Connection?.SendQueue;
         session.Connection = null;
-        outbox?.End(session.End);
+        sendQueue?.End(session.End);
     }
 
     private bool IsQuorumFresh() =>
@@ -368,22 +368,22 @@ internal sealed partial class SessionTracker : ILeaderPart, IDisposable
         var isFresh = IsQuorumFresh();
         for (var i = _pendingKeepAlives.Count - 1; i >= 0; i--)
         {
-            var (session, answer) = _pendingKeepAlives[i];
+            var (session, response) = _pendingKeepAlives[i];
             if (!_sessions.ContainsKey(session.Number))
             {
-                answer.TrySetException(new NotLeaderException("The session has expired."));
+                response.TrySetException(new NotLeaderException("The session has expired."));
                 _pendingKeepAlives.RemoveAt(i);
             }
             else if (isFresh && !session.IsExpiring)
             {
-                answer.TrySetResult();
+                response.TrySetResult();
                 _pendingKeepAlives.RemoveAt(i);
             }
         }
 
         if (_pendingKeepAlives.Count > 0)
         {
-            _quorum.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
+            _quorumTimer.Change(_options.RetryDelay, Timeout.InfiniteTimeSpan);
         }
     }
 

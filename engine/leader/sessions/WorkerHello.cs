@@ -33,7 +33,7 @@ public sealed record WorkerHello(
     /// True if the worker polls for jobs instead of keeping a stream open. Such a worker need not send keep-alives
     /// while a handler runs, and never closes its session.
     /// </summary>
-    public bool IsWithoutStream { get; init; }
+    public bool IsPolling { get; init; }
 
     /// <summary>
     /// The slots that a polling worker reports, or null. They are only shown: each poll's credit limits the grants.
@@ -43,7 +43,7 @@ public sealed record WorkerHello(
     /// <summary>
     /// True if the session serves a single poll and closes when the jobs from that poll have finished.
     /// </summary>
-    public bool IsForOneTake { get; init; }
+    public bool IsSinglePoll { get; init; }
 
     /// <summary>Strict queue order: a queue is served only when all earlier queues are empty.</summary>
     public bool IsInOrder { get; init; }

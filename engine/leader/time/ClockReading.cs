@@ -14,7 +14,7 @@ public readonly record struct ClockReading(long OffsetTicks, long UncertaintyTic
     /// Reads this node's wall clock. The uncertainty is the time the reading took, because the thread may be preempted
     /// between reading the wall clock and the boot clock.
     /// </summary>
-    public static ClockReading OfOwnClock(TimeProvider time)
+    public static ClockReading ReadLocal(TimeProvider time)
     {
         var before = time.BootTicks();
         var offset = time.WallOffsetTicks();

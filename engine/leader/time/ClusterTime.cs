@@ -12,13 +12,13 @@ public sealed record ClusterTime(long Term, long OffsetTicks, int Rewinds)
     /// The largest difference at which two clocks are considered to agree. If cluster time lags by no more than this,
     /// it is corrected gradually instead of by a jump.
     /// </summary>
-    public static readonly TimeSpan SlightError = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan SkewTolerance = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// If the members' clocks are ahead of cluster time by at most this much, cluster time jumps forward immediately. A
     /// larger difference must first persist for a minute, because freshly booted machines may all have wrong clocks.
     /// </summary>
-    public static readonly TimeSpan StepAtOnceMax = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan ImmediateStepMax = TimeSpan.FromMinutes(10);
 
     /// <summary>
     /// When cluster time is ahead of the members' clocks by up to this much, it runs at half speed until they catch up.

@@ -20,7 +20,7 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
     private const long PlausibleLagTicks = 10 * TimeSpan.TicksPerSecond;
 
     private long _readAt;
-    private ClockReading _right;
+    private ClockReading _target;
     private long? _agreedOffset;
     private long _epochUnixMs;
     private long _floorMs;
@@ -36,30 +36,31 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
     public bool IsPaused { get; private set; }
 
     /// <summary>True when the members' clocks agree on the time.</summary>
-    public bool IsRightKnown { get; private set; }
+    public bool IsSynchronized { get; private set; }
 
-    /// <summary>True if the last call of <see cref="Note"/> had a time.</summary>
+    /// <summary>True if the last call of <see cref="RecordAgreedTime"/> had a time.</summary>
     public bool HasAgreedTime => _agreedOffset is not null;
 
     /// <summary>
     /// How far the members' agreed time is ahead of this clock; negative if it is behind. Zero if there is no agreed
     /// time or this clock is paused.
     /// </summary>
-    public TimeSpan Error => IsRightKnown && !IsPaused ? new TimeSpan(_right.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
+    public TimeSpan Error =>
+        IsSynchronized && !IsPaused ? new TimeSpan(_target.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
 
     private long? PlausibleWallOffset => (otherClocks?.Invoke() ?? []).Append(time.WallOffsetTicks())
         .Where(wall => wall - OffsetTicks <= PlausibleLagTicks).Max();
 
     // How far this clock is ahead of the members' agreed time, minus the measurement uncertainty. Otherwise network
     // delay could slow the clock, and slewing takes 2,000 ms to regain each lost millisecond.
-    private long ExcessTicks => Math.Max(0, -Error.Ticks - _right.UncertaintyTicks);
+    private long ExcessTicks => Math.Max(0, -Error.Ticks - _target.UncertaintyTicks);
 
     /// <summary>
     /// The time that the members agree on, if this clock lags behind it; otherwise null. New jobs' delays are measured
     /// from this time, so that the jobs do not run early when cluster time catches up. Without an agreed time, the
     /// latest known clock that is at most a few seconds ahead applies.
     /// </summary>
-    public long? DelaysFromMs =>
+    public long? DelayBaseMs =>
         (_agreedOffset ?? PlausibleWallOffset) is { } agreed && agreed - OffsetTicks > IgnoredLagTicks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
@@ -68,7 +69,7 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
     /// The members' agreed time if this clock is far enough ahead to need a rewind; otherwise null. Due times between
     /// the agreed time and cluster time would fire too early, so they are converted to delays from the agreed time.
     /// </summary>
-    public long? DatesFromMs =>
+    public long? DueTimeBaseMs =>
         _agreedOffset is { } agreed && OffsetTicks - agreed > ClusterTime.HalfSpeedMax.Ticks
             ? ToEngineMs(time.BootTicks() + agreed)
             : null;
@@ -78,23 +79,23 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
     /// follower extrapolates cluster time at full speed even if the leader had slowed it down. <see cref="Bind"/> then
     /// ensures that the clock is not behind the latest time in the log.
     /// </summary>
-    public void Begin(ClusterTime found, ClockReading? agreed)
+    public void Begin(ClusterTime lastKnown, ClockReading? agreed)
     {
-        OffsetTicks = Math.Min(found.OffsetTicks, agreed?.MaxOffsetTicks ?? long.MaxValue);
-        (Rewinds, _agreedOffset) = (found.Rewinds, agreed?.OffsetTicks);
+        OffsetTicks = Math.Min(lastKnown.OffsetTicks, agreed?.MaxOffsetTicks ?? long.MaxValue);
+        (Rewinds, _agreedOffset) = (lastKnown.Rewinds, agreed?.OffsetTicks);
         (_readAt, _floorMs) = (time.BootTicks(), 0);
-        IsRightKnown = IsPaused = false;
+        IsSynchronized = IsPaused = false;
     }
 
     /// <summary>Freezes this clock at the engine's time.</summary>
-    public void Hold(long clockMs)
+    public void Pause(long clockMs)
     {
         (IsPaused, _floorMs, _readAt) = (true, clockMs, time.BootTicks());
         OffsetTicks = UnixTicks(clockMs) - _readAt;
     }
 
-    /// <summary>Undoes <see cref="Hold"/>. The log determines the time at which this clock resumes.</summary>
-    public void Release()
+    /// <summary>Undoes <see cref="Pause"/>. The log determines the time at which this clock resumes.</summary>
+    public void Resume()
     {
         Read();
         IsPaused = false;
@@ -104,27 +105,27 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
     public void Bind(long epochUnixMs, long clockMs, int rewinds)
     {
         _epochUnixMs = epochUnixMs;
-        Take(clockMs, rewinds);
+        SyncToLog(clockMs, rewinds);
     }
 
     /// <summary>
     /// Steers this clock toward the time that the members' clocks agree on. Pass null if they disagree.
     /// </summary>
-    public void Follow(ClockReading? right)
+    public void Steer(ClockReading? target)
     {
         Read();
-        IsRightKnown = right is not null;
-        _right = right ?? default;
+        IsSynchronized = target is not null;
+        _target = target ?? default;
     }
 
     /// <summary>
-    /// Records the time the members' clocks agree on, or null if they disagree. Unlike Follow, this does not steer the
+    /// Records the time the members' clocks agree on, or null if they disagree. Unlike Steer, this does not steer the
     /// clock; the value is only used to adjust the due times of new jobs.
     /// </summary>
-    public void Note(long? agreedOffsetTicks) => _agreedOffset = agreedOffsetTicks;
+    public void RecordAgreedTime(long? agreedOffsetTicks) => _agreedOffset = agreedOffsetTicks;
 
     /// <summary>The time the members' clocks agree on, in engine milliseconds.</summary>
-    public long RightMs() => ToEngineMs(time.BootTicks() + _right.OffsetTicks);
+    public long AgreedMs() => ToEngineMs(time.BootTicks() + _target.OffsetTicks);
 
     /// <summary>
     /// Moves this clock forward to a time recorded in the log, if it is behind. If the log has rewound cluster time,
@@ -135,7 +136,7 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
     /// The engine's rewind count. If it is lower than this clock's count, the engine has not applied the latest rewind
     /// yet, so the engine's time is ignored.
     /// </param>
-    public void Take(long clockMs, int rewinds)
+    public void SyncToLog(long clockMs, int rewinds)
     {
         if (rewinds > Rewinds)
         {
@@ -163,13 +164,13 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
     /// </summary>
     public long RequestMs()
     {
-        if (!IsPaused || DelaysFromMs is not { } ms)
+        if (!IsPaused || DelayBaseMs is not { } ms)
         {
             return NowMs();
         }
 
         // Measurements vary, and a slightly lower one would let a job overtake its predecessor in an ordered queue.
-        var isNoise = ms < _requestMs && _requestMs - ms <= (long)ClusterTime.SlightError.TotalMilliseconds;
+        var isNoise = ms < _requestMs && _requestMs - ms <= (long)ClusterTime.SkewTolerance.TotalMilliseconds;
         return _requestMs = isNoise ? _requestMs : ms;
     }
 
@@ -185,8 +186,8 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
         if (ExcessTicks > 0)
         {
             // This clock runs at half speed until the error is corrected, so the wait is longer.
-            var still = Math.Max(0, -Error.Ticks - ClusterTime.HalfSpeedMax.Ticks);
-            left += still + Math.Clamp(left, 0, Math.Max(0, ExcessTicks - still));
+            var frozenTicks = Math.Max(0, -Error.Ticks - ClusterTime.HalfSpeedMax.Ticks);
+            left += frozenTicks + Math.Clamp(left, 0, Math.Max(0, ExcessTicks - frozenTicks));
         }
 
         var ms = (left + TimeSpan.TicksPerMillisecond - 1) / TimeSpan.TicksPerMillisecond;
@@ -222,9 +223,9 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
             return -Math.Min(ExcessTicks, -error > ClusterTime.HalfSpeedMax ? elapsed : elapsed / 2);
         }
 
-        // Do not slew if this clock lags by more than SlightError. Such a lag is corrected by a jump, which must be
+        // Do not slew if this clock lags by more than SkewTolerance. Such a lag is corrected by a jump, which must be
         // committed to the log first.
-        var slewMax = error > ClusterTime.SlightError ? 0 : elapsed * SlewPerMillion / 1_000_000;
+        var slewMax = error > ClusterTime.SkewTolerance ? 0 : elapsed * SlewPerMillion / 1_000_000;
         return Math.Clamp(error.Ticks, -slewMax, slewMax);
     }
 }

@@ -11,42 +11,42 @@ namespace Sched.Leader;
 internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
 {
     private const long Never = long.MaxValue;
-    private const long SilenceMsMax = 60_000;
+    private const long IdleMsMax = 60_000;
 
     // The maximum number of AdvanceTime commands in flight. A burst of due jobs takes many of them, and each waits for
     // a disk write, so they are pipelined.
-    private const int StepsMax = 2;
+    private const int InFlightMax = 2;
 
     // The longest single timer wait. Longer waits are split up, because the timer follows the boot clock, which drifts
     // from the wall clock.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan WaitMax = TimeSpan.FromMinutes(10);
 
     private readonly LeaderClock _clock;
     private readonly ProposalLanes _lanes;
     private readonly Func<bool> _isStepWanted;
     private readonly ITimer _timer;
-    private readonly List<PendingEntry> _steps = [];
+    private readonly List<PendingEntry> _inFlight = [];
     private long _nextMs = Never;
     private long _armedForMs = Never;
-    private bool _isCutShort;
+    private bool _isPartial;
 
-    public TimeAdvancer(LeaderClock clock, ProposalLanes lanes, BackgroundTasks own, Func<bool> isStepWanted)
+    public TimeAdvancer(LeaderClock clock, ProposalLanes lanes, BackgroundTasks tasks, Func<bool> isStepWanted)
     {
         (_clock, _lanes, _isStepWanted) = (clock, lanes, isStepWanted);
-        _timer = own.NewTimer(LookAgain);
+        _timer = tasks.NewTimer(Recheck);
     }
 
     public void Begin(in TermStart start)
     {
-        _steps.Clear();
-        _isCutShort = false;
-        _nextMs = Math.Min(start.NextDueMs, start.ClockMs + SilenceMsMax);
+        _inFlight.Clear();
+        _isPartial = false;
+        _nextMs = Math.Min(start.NextDueMs, start.ClockMs + IdleMsMax);
         _armedForMs = Never;
         Arm();
     }
 
     /// <summary>Re-arms the timer. Call this every two seconds, because the clock may have been corrected.</summary>
-    public void LookAgain()
+    public void Recheck()
     {
         _nextMs = _nextMs != Never && _isStepWanted() ? Math.Min(_nextMs, _clock.NowMs()) : _nextMs;
         _armedForMs = Never;
@@ -61,13 +61,13 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
 
     public void OnApplied(AppliedEntry applied)
     {
-        _nextMs = Math.Min(applied.NextDueMs, applied.ClockMs + SilenceMsMax);
+        _nextMs = Math.Min(applied.NextDueMs, applied.ClockMs + IdleMsMax);
         if (applied.Context is PendingEntry { HasAdvance: true } entry)
         {
             // If the engine hit its per-entry work limit before processing everything that is due, advance time again
             // in the very next entry.
-            _isCutShort = IsCutShort(entry, applied);
-            _nextMs = _isCutShort ? Math.Min(_nextMs, applied.ClockMs) : _nextMs;
+            _isPartial = IsPartial(entry, applied);
+            _nextMs = _isPartial ? Math.Min(_nextMs, applied.ClockMs) : _nextMs;
         }
 
         Arm();
@@ -77,7 +77,7 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
     // that it does not use up the entry's work budget before the lease grants.
     public void AddFirst(PendingEntry entry)
     {
-        if (!_isCutShort)
+        if (!_isPartial)
         {
             Add(entry);
         }
@@ -87,7 +87,7 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
 
     public void Release(PendingEntry entry)
     {
-        if (_steps.Remove(entry))
+        if (_inFlight.Remove(entry))
         {
             Arm();
         }
@@ -95,9 +95,9 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
 
     public void Dispose() => _timer.Dispose();
 
-    private bool MayStep => _steps.Count < (_isCutShort ? StepsMax : 1);
+    private bool CanAdvance => _inFlight.Count < (_isPartial ? InFlightMax : 1);
 
-    private static bool IsCutShort(PendingEntry entry, AppliedEntry applied)
+    private static bool IsPartial(PendingEntry entry, AppliedEntry applied)
     {
         for (var i = 0; i < entry.Proposals.Count; i++)
         {
@@ -112,16 +112,16 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
 
     private void Add(PendingEntry entry)
     {
-        if (MayStep && _nextMs <= entry.NowMs)
+        if (CanAdvance && _nextMs <= entry.NowMs)
         {
-            entry.Add(_lanes.Own(new AdvanceTime(entry.NowMs)));
-            _steps.Add(entry);
+            entry.Add(_lanes.NewOwnProposal(new AdvanceTime(entry.NowMs)));
+            _inFlight.Add(entry);
         }
     }
 
     private void Arm()
     {
-        if (!MayStep || _armedForMs == _nextMs)
+        if (!CanAdvance || _armedForMs == _nextMs)
         {
             return;
         }
@@ -141,6 +141,6 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
             return;
         }
 
-        _timer.Change(wait < LongestWait ? wait : LongestWait, Timeout.InfiniteTimeSpan);
+        _timer.Change(wait < WaitMax ? wait : WaitMax, Timeout.InfiniteTimeSpan);
     }
 }

@@ -27,7 +27,7 @@ internal static class CheckpointFiles
     /// <summary>
     /// Refreshes a checkpoint's file hashes, rereading only the log segments from the given address onward.
     /// </summary>
-    public static HashedFile[] DescribeAgain(string directory, StoreCheckpoint checkpoint, long from) =>
+    public static HashedFile[] Rehash(string directory, StoreCheckpoint checkpoint, long from) =>
     [
         .. checkpoint.Files.Select(file => StoreDirectory.SegmentOf(file.Path) >= from >> StoreFormat.SegmentBits
             ? HashedFile.Measure(directory, Path.Combine(directory, file.Path), file.Length)

@@ -23,7 +23,7 @@ public sealed record StoreCheckpoint
     /// </summary>
     public required Guid IndexToken { get; init; }
 
-    private const int CrowdedTimes = 4;
+    private const int OverloadFactor = 4;
 
     /// <summary>
     /// The log's begin address when the checkpoint started. Earlier data may be deleted once no older checkpoint is
@@ -46,7 +46,7 @@ public sealed record StoreCheckpoint
     /// True if the hash index is overloaded, so that reads have to probe several buckets. The index is enlarged the
     /// next time the store is opened.
     /// </summary>
-    public bool IsIndexCrowded => IndexEntries > IndexBuckets * JobStoreOptions.EntriesPerBucket * CrowdedTimes;
+    public bool IsIndexOverloaded => IndexEntries > IndexBuckets * JobStoreOptions.EntriesPerBucket * OverloadFactor;
 
     public required IReadOnlyList<HashedFile> Files { get; init; }
 
@@ -88,7 +88,7 @@ public sealed record StoreCheckpoint
     /// </summary>
     public static StoreCheckpoint FromBytes(ReadOnlySpan<byte> bytes)
     {
-        CheckSeal(bytes);
+        VerifyChecksum(bytes);
         using var stream = new MemoryStream(bytes.ToArray());
         using var reader = new BinaryReader(stream, Encoding.UTF8);
         CheckConstant("format version", StoreFormat.Version, reader.ReadByte());
@@ -132,7 +132,7 @@ public sealed record StoreCheckpoint
         }
     }
 
-    private static void CheckSeal(ReadOnlySpan<byte> bytes)
+    private static void VerifyChecksum(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length <= sizeof(uint)
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[^sizeof(uint)..]) != Checksum(bytes[..^sizeof(uint)]))

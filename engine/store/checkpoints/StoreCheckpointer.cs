@@ -5,7 +5,7 @@ using Sched.Wire.Format;
 
 namespace Sched.Store;
 
-using Library = FasterKV<RecordKey, SpanByte>;
+using Faster = FasterKV<RecordKey, SpanByte>;
 using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunctions>;
 
 /// <summary>
@@ -13,7 +13,7 @@ using Session = ClientSession<RecordKey, SpanByte, Slot, Slot, long, RecordFunct
 /// needs. Only <see cref="Begin"/> must run on the apply thread.
 /// </summary>
 internal sealed class StoreCheckpointer(
-    Library library, ICheckpointManager tokens, FaultLatch faultLatch, string directory, TimeSpan checkpointMax,
+    Faster faster, ICheckpointManager tokens, FaultLatch faultLatch, string directory, TimeSpan checkpointMax,
     StoreCheckpoint? from)
 {
     private volatile RunningCheckpoint? _running;
@@ -30,7 +30,7 @@ internal sealed class StoreCheckpointer(
     public void Begin(long index, bool withIndex, Session session)
     {
         // An abandoned checkpoint may be replaced once FASTER has finished with it.
-        if (_running is not null && library.SystemState.Phase != Phase.REST)
+        if (_running is not null && faster.SystemState.Phase != Phase.REST)
         {
             throw new InvalidOperationException("A store checkpoint is still running.");
         }
@@ -40,15 +40,15 @@ internal sealed class StoreCheckpointer(
         Invariant.Holds(index >= (_last?.Index ?? 0));
 
         // FASTER reads this value at the end of the checkpoint, so it must not change until then.
-        library.CommitCookie = CookieOf(index);
-        var begin = library.Log.BeginAddress;
-        var version = library.CurrentVersion;
-        if (!library.TryInitiateHybridLogCheckpoint(out var token, CheckpointType.FoldOver))
+        faster.CommitCookie = CookieOf(index);
+        var begin = faster.Log.BeginAddress;
+        var version = faster.CurrentVersion;
+        if (!faster.TryInitiateHybridLogCheckpoint(out var token, CheckpointType.FoldOver))
         {
             throw new InvalidOperationException("Cannot start a checkpoint: another one is running.");
         }
 
-        PassBoundary(version, session);
+        WaitForBoundary(version, session);
         _running = new RunningCheckpoint(index, token, _index, begin, withIndex || _index.Token == Guid.Empty);
     }
 
@@ -59,7 +59,7 @@ internal sealed class StoreCheckpointer(
         await WaitAsync(cancellationToken).ConfigureAwait(false);
         var checkpoint = Describe(running);
         Sync(FilesToSync(checkpoint));
-        faultLatch.MustHold();
+        faultLatch.ThrowIfTripped();
         _last = checkpoint;
         if (running.IsIndexDue)
         {
@@ -87,7 +87,7 @@ internal sealed class StoreCheckpointer(
         // Keep the newest hash index for the next checkpoint.
         tokensKept.Add(_index.Token);
         StoreDirectory.DeleteTokensExcept(directory, tokensKept);
-        log.ReallyTruncate(kept.Min(each => each.BeginAddress));
+        log.DeleteSegmentsBefore(kept.Min(each => each.BeginAddress));
     }
 
     /// <summary>Encodes a log index as the checkpoint's commit cookie.</summary>
@@ -100,12 +100,12 @@ internal sealed class StoreCheckpointer(
 
     // Waits until FASTER has determined the checkpoint's end address. A record written before then would land below
     // that address, and recovery would have to modify the log.
-    private void PassBoundary(long version, Session session)
+    private void WaitForBoundary(long version, Session session)
     {
-        while (library.CurrentVersion == version || library.SystemState.Phase is Phase.PREPARE or Phase.IN_PROGRESS)
+        while (faster.CurrentVersion == version || faster.SystemState.Phase is Phase.PREPARE or Phase.IN_PROGRESS)
         {
             session.Refresh();
-            faultLatch.MustHold();
+            faultLatch.ThrowIfTripped();
         }
 
         session.Refresh();
@@ -115,7 +115,7 @@ internal sealed class StoreCheckpointer(
     // too long, because its end address is not known until the whole index is written.
     private async Task<IndexFiles> WriteIndexAsync(CancellationToken cancellationToken)
     {
-        if (!library.TryInitiateIndexCheckpoint(out var token))
+        if (!faster.TryInitiateIndexCheckpoint(out var token))
         {
             throw new InvalidOperationException("Cannot write the index: a checkpoint is running.");
         }
@@ -123,8 +123,8 @@ internal sealed class StoreCheckpointer(
         await WaitAsync(cancellationToken).ConfigureAwait(false);
         var files = CheckpointFiles.DescribeToken(directory, StoreDirectory.IndexToken(directory, token)).ToArray();
         Sync(files);
-        faultLatch.MustHold();
-        return new IndexFiles(token, library.EntryCount, files);
+        faultLatch.ThrowIfTripped();
+        return new IndexFiles(token, faster.EntryCount, files);
     }
 
     // Syncs the files. A failure stops the store instead of being retried, because the kernel drops the unwritten data
@@ -138,7 +138,7 @@ internal sealed class StoreCheckpointer(
         catch (IOException fault)
         {
             faultLatch.Trip(fault.Message);
-            faultLatch.MustHold();
+            faultLatch.ThrowIfTripped();
             throw;
         }
     }
@@ -146,10 +146,10 @@ internal sealed class StoreCheckpointer(
     // FASTER never completes a checkpoint after a write error, so stop waiting on a disk fault or a timeout.
     private async Task WaitAsync(CancellationToken cancellationToken)
     {
-        var done = Task.Run(() => library.CompleteCheckpointAsync(CancellationToken.None).AsTask(), cancellationToken);
+        var done = Task.Run(() => faster.CompleteCheckpointAsync(CancellationToken.None).AsTask(), cancellationToken);
         try
         {
-            await Task.WhenAny(done, faultLatch.WhenBlown).WaitAsync(checkpointMax, cancellationToken)
+            await Task.WhenAny(done, faultLatch.WhenTripped).WaitAsync(checkpointMax, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (TimeoutException)
@@ -157,7 +157,7 @@ internal sealed class StoreCheckpointer(
             faultLatch.Trip($"a checkpoint did not complete within {checkpointMax}");
         }
 
-        faultLatch.MustHold();
+        faultLatch.ThrowIfTripped();
         await done.ConfigureAwait(false);
     }
 
@@ -174,7 +174,7 @@ internal sealed class StoreCheckpointer(
             IndexToken = running.IndexFiles.Token,
             BeginAddress = running.BeginAddress,
             FinalAddress = final,
-            IndexBuckets = library.IndexSize,
+            IndexBuckets = faster.IndexSize,
             IndexEntries = running.IndexFiles.Entries,
             Files = [.. segments, .. logToken, .. running.IndexFiles.Files],
         };

@@ -53,20 +53,20 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
             return await continuation(request, context);
         }
 
-        if (!route.IsHere && CallerHeaders.IsForwarded(context))
+        if (!route.IsLocal && CallerHeaders.IsForwarded(context))
         {
             throw route.NoLeader().ToException();
         }
 
         // Wait for a leader only during a normal election. If the outage has lasted longer, serve stale reads
         // immediately.
-        if (!route.IsHere && route.Look() is null && route.StateAge >= ElectionTimeout && IsOldStateEnough(context))
+        if (!route.IsLocal && route.Resolve() is null && route.StateAge >= ElectionTimeout && IsOldStateEnough(context))
         {
             return await ServeStaleAsync(request, context, continuation);
         }
 
-        var leader = route.IsHere ? null : await route.WaitAsync(context.CancellationToken);
-        if (route.IsHere)
+        var leader = route.IsLocal ? null : await route.WaitAsync(context.CancellationToken);
+        if (route.IsLocal)
         {
             await ConfirmCallerAsync(context);
             return await continuation(request, context);
@@ -83,10 +83,10 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation)
     {
-        if (WaitInterceptor.IsWatch(request) && !route.IsHere && !route.IsServedWhileStalled(context.Method))
+        if (WaitInterceptor.IsWatch(request) && !route.IsLocal && !route.IsServedWhileStalled(context.Method))
         {
             var leader = CallerHeaders.IsForwarded(context) ? null : await route.WaitAsync(context.CancellationToken);
-            if (!route.IsHere)
+            if (!route.IsLocal)
             {
                 var (link, left) = leader ?? throw route.NoLeader().ToException();
                 await ForwardWatchAsync(request, responseStream, context, link, left);
@@ -117,7 +117,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         where TResponse : class
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(WaitScope.TokenOf(context), left);
-        route.SetOut();
+        route.BeginForward();
         try
         {
             using var call = leader.Invoker.AsyncServerStreamingCall(
@@ -138,7 +138,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         }
         finally
         {
-            route.ComeBack();
+            route.EndForward();
         }
     }
 
@@ -162,7 +162,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         where TRequest : class
         where TResponse : class
     {
-        StaleRead.IsEnough = true;
+        StaleRead.IsAllowed = true;
         Caller.Of(context).SeesContents = false;
         context.GetHttpContext().Response.Headers[StateAgeHeader] =
             ((long)route.StateAge.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
@@ -175,7 +175,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         where TResponse : class
     {
         using var span = NodeTracing.StartStep("forward", ActivityKind.Client);
-        route.SetOut();
+        route.BeginForward();
         try
         {
             var response = request is SubmitJobRequest submit
@@ -203,14 +203,14 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
             // requests fail immediately, because their callers find the new leader sooner by trying another node.
             if (request is PollJobsRequest && ErrorTrailer.Read(e)?.Reason == ApiErrors.NameOf(ErrorReason.NoLeader))
             {
-                await route.WaitUntilLeftAsync(left);
+                await route.WaitForChangeAsync(left);
             }
 
             throw LeaderRoute.ErrorFromLeader(e) ?? LostOnTheWay(context.Method).ToException();
         }
         finally
         {
-            route.ComeBack();
+            route.EndForward();
         }
     }
 

@@ -129,7 +129,7 @@ internal sealed class PeerAuthenticator
     private async Task ServeMemberAsync(HttpContext context, MemberAddress member, RequestDelegate next)
     {
         var removed = _removals.GetOrAdd(member.NodeId, static _ => new CancellationTokenSource()).Token;
-        if (_raft.IsDismissed(member.NodeId))
+        if (_raft.IsRemoved(member.NodeId))
         {
             // The member was removed since it was looked up.
             context.Abort();
@@ -143,7 +143,7 @@ internal sealed class PeerAuthenticator
 
     private void AbortRemoved()
     {
-        foreach (var removal in _removals.Where(each => _raft.IsDismissed(each.Key)))
+        foreach (var removal in _removals.Where(each => _raft.IsRemoved(each.Key)))
         {
             removal.Value.Cancel();
         }
@@ -152,7 +152,7 @@ internal sealed class PeerAuthenticator
     private RpcException? ErrorOf(PeerCertificate certificate, string? method) => certificate switch
     {
         { IsTrusted: false } => Unfit($"Node '{_self.Settings.Name}' no longer trusts this node's certificate."),
-        { IsOfSecret: true } when !ForRemoved.Contains(method) && certificate.Names.Any(_raft.IsDismissed) => Unfit(
+        { IsFromSecret: true } when !ForRemoved.Contains(method) && certificate.Names.Any(_raft.IsRemoved) => Unfit(
             "This node was removed from its cluster. To use it again, empty its directory, start it, "
             + "and add it: schedctl cluster add."),
         _ when ForNonMembers.Contains(method) => null,

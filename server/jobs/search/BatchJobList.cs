@@ -12,7 +12,7 @@ internal sealed class BatchJobList(EngineHost host, JobCondition condition, bool
         {
             var after = Math.Max(place.First, condition.FirstSeq - 1);
             var isDead = !isLive && condition.IsOfDead;
-            var left = engine.Batches.ListMembers(condition.Batch!.Value, after, isDead, runsMax, members);
+            var left = engine.Batches.ListJobs(condition.Batch!.Value, after, isDead, runsMax, members);
             members.RemoveAll(seq => engine.Runs.IsLive(seq) != isLive || seq > condition.LastSeq);
             return left;
         });

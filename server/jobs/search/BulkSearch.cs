@@ -33,7 +33,7 @@ internal sealed class BulkSearch(Replica node)
 
         var condition = node.Host.Read(engine => JobCondition.Of(filter, change.Command.Namespace, engine));
         (condition.LastSeq, condition.LastMs) = (change.LastSeq, change.StartedMs);
-        if (!SearchCursor.TryRead(change.Place.Span, out var place))
+        if (!SearchCursor.TryRead(change.Cursor.Span, out var place))
         {
             throw new FormatException($"The cursor of bulk operation '{change.Command.Id}' cannot be read.");
         }

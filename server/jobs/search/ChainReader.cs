@@ -161,7 +161,7 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mess
             return null;
         }
 
-        var run = node.Host.Read(engine => engine.Runs.Look(record));
+        var run = node.Host.Read(engine => engine.Runs.ViewOf(record));
         if (run.State != RunState.None)
         {
             return new StoredJob(record, run, default);

@@ -19,7 +19,7 @@ internal sealed class FinishedList(HistoryPages pages, JobCondition condition) :
             : await pages.FindBeforeAsync(condition.UntilMs);
         for (var read = 0; read < PagesMax; read++)
         {
-            if (before <= 1 || await pages.ReadAsync(OutcomePage.PageOf(before - 1)) is not { Ends: { } ends } page
+            if (before <= 1 || await pages.ReadAsync(OutcomePage.PageOf(before - 1)) is not { Outcomes: { } ends } page
                 || page.EndedMs < Math.Max(condition.SinceMs, condition.EndedSinceMs))
             {
                 return null;
@@ -68,14 +68,14 @@ internal sealed class ScheduleOutcomeList(HistoryPages pages, JobCondition condi
     {
         for (var number = place.First > 0 ? Math.Min(place.First - 1, pages.Newest) : newest; number > 0;)
         {
-            if (await pages.ReadAsync(OutcomePage.PageOf(number)) is not { Ends: { } ends } page
+            if (await pages.ReadAsync(OutcomePage.PageOf(number)) is not { Outcomes: { } ends } page
                 || page.EndedMs < Math.Max(condition.SinceMs, condition.EndedSinceMs))
             {
                 return null;
             }
 
             var end = ends[number - OutcomePage.FirstOf(page.Number)];
-            var next = end.Back == 0 ? 0 : number - end.Back;
+            var next = end.PreviousDistance == 0 ? 0 : number - end.PreviousDistance;
             var after = next == 0 ? (SearchCursor?)null : new SearchCursor(1, next + 1, page.EndedMs, Mark);
             into.Add(new ListedRun(end.Seq, number, after));
             if (next > 0 && into.Count >= runsMax)

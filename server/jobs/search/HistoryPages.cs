@@ -16,14 +16,14 @@ internal sealed class HistoryPages(Replica node)
     /// <summary>Reads a history page. Its Ends array is null if the page is no longer retained.</summary>
     public async Task<OutcomePage> ReadAsync(long page)
     {
-        if (_last.Ends is not null && _last.Number == page)
+        if (_last.Outcomes is not null && _last.Number == page)
         {
             return _last;
         }
 
         var (newest, ends, clockMs) = node.Host.Read(
             engine => OutcomePage.PageOf(engine.History.LastOutcome + 1) == page
-                ? (true, engine.History.NewestEnds(), engine.Clock.NowMs)
+                ? (true, engine.History.NewestOutcomes(), engine.Clock.NowMs)
                 : (false, [], 0));
         return _last = newest ? new OutcomePage(page, clockMs, ends) : (await node.Readers.ReadEndsAsync([page]))[0];
     }
@@ -53,12 +53,12 @@ internal sealed class HistoryPages(Replica node)
         // If the time is within or before the oldest retained page, start from 0, because dead jobs outlive their
         // history pages.
         var page = sinceMs <= 0 ? 0 : await FindFirstPageAsync(sinceMs);
-        return page == 0 || (await ReadAsync(page - 1)).Ends is null ? 0 : OutcomePage.FirstOf(page) - 1;
+        return page == 0 || (await ReadAsync(page - 1)).Outcomes is null ? 0 : OutcomePage.FirstOf(page) - 1;
     }
 
     // Returns the first page number of each history segment. Finish times increase within a segment, and a new segment
     // starts whenever cluster time is rewound.
-    private long[] Starts() => node.Host.Read(static engine => (long[])[0, .. engine.History.PartStarts]);
+    private long[] Starts() => node.Host.Read(static engine => (long[])[0, .. engine.History.SegmentStarts]);
 
     private async Task<long> FindFirstPageAsync(long timeMs)
     {
@@ -82,7 +82,7 @@ internal sealed class HistoryPages(Replica node)
         {
             var middle = (low + high) / 2;
             var page = await ReadAsync(middle);
-            (low, high) = page.Ends is null || page.EndedMs < timeMs ? (middle + 1, high) : (low, middle);
+            (low, high) = page.Outcomes is null || page.EndedMs < timeMs ? (middle + 1, high) : (low, middle);
         }
 
         return low;

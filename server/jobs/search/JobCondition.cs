@@ -108,7 +108,7 @@ internal sealed class JobCondition
         ApiErrors.ThrowIf(ErrorOf(filter));
         var number = RequestDefaults.NumberOf(engine, space);
         var queue = 0U;
-        if (filter.Queue.Length > 0 && !engine.Queues.TryGetPast(number, filter.Queue, out queue))
+        if (filter.Queue.Length > 0 && !engine.Queues.TryGetIncludingDeleted(number, filter.Queue, out queue))
         {
             throw ApiErrors.Of(ResultCode.QueueNotFound, filter.Queue)!.ToException();
         }

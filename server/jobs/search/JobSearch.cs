@@ -136,13 +136,13 @@ internal sealed class JobSearch
     // was deleted. A deleted schedule's jobs are found by scanning for its name instead.
     private long? FindNewestEnd() => _condition.Schedule.Length == 0 ? null : _node.Host.Read(engine =>
         engine.Schedules.Find(_condition.Namespace, Encoding.UTF8.GetBytes(_condition.Schedule)) is { } schedule
-            ? engine.Schedules.NewestEndOf(schedule.Seq)
+            ? engine.Schedules.NewestOutcomeOf(schedule.Seq)
             : (long?)null);
 
     private async Task<List<FoundJob>> LookAtLiveAsync()
     {
         var jobs = await ReadJobsAsync(_listed);
-        var runs = _node.Host.Read(engine => Array.ConvertAll(jobs, job => engine.Runs.Look(in job)));
+        var runs = _node.Host.Read(engine => Array.ConvertAll(jobs, job => engine.Runs.ViewOf(in job)));
         var found = new List<FoundJob>(jobs.Length);
         for (var i = 0; i < jobs.Length; i++)
         {

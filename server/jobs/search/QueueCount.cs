@@ -100,7 +100,7 @@ internal sealed class QueueCount(Replica node, JobCondition condition)
     private async Task AddEndedAsync()
     {
         var (ends, last, clockMs) = node.Host.Read(
-            static engine => (engine.History.NewestEnds(), engine.History.LastOutcome, engine.Clock.NowMs));
+            static engine => (engine.History.NewestOutcomes(), engine.History.LastOutcome, engine.Clock.NowMs));
         var page = new OutcomePage(OutcomePage.PageOf(last + 1), clockMs, ends);
         for (var next = page.Number - 1; next >= 0; next -= PagesTogether)
         {
@@ -108,7 +108,7 @@ internal sealed class QueueCount(Replica node, JobCondition condition)
             foreach (var older in await node.Readers.ReadEndsAsync(
                 [.. Enumerable.Range(0, count).Select(i => next - i)]))
             {
-                if (older.Ends is null)
+                if (older.Outcomes is null)
                 {
                     await AddAsync(page, long.MinValue, clockMs);
                     return;
@@ -188,7 +188,7 @@ internal sealed class QueueCount(Replica node, JobCondition condition)
 
     private static OutcomeRef[] WithoutDeleted(OutcomePage page, JobEngine engine)
     {
-        var (first, ends) = (OutcomePage.FirstOf(page.Number), page.Ends!);
+        var (first, ends) = (OutcomePage.FirstOf(page.Number), page.Outcomes!);
         for (var number = engine.History.NextDeleted(first - 1); number != 0 && number < first + ends.Length;)
         {
             ends[number - first] = default;

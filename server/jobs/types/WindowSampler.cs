@@ -38,7 +38,7 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
         var page = await _pages.ReadAsync(OutcomePage.PageOf(Math.Max(1, await _pages.FindBeforeAsync(timeMs) - 1)));
         var first = OutcomePage.FirstOf(page.Number);
         var (number, next) = (first, first);
-        foreach (var some in (page.Ends ?? []).Chunk(JobsTogether))
+        foreach (var some in (page.Outcomes ?? []).Chunk(JobsTogether))
         {
             // A page has no time for each outcome. Outcomes that were replaced or have expired reveal none either.
             var ends = await node.Readers.ReadOutcomesAsync(Array.ConvertAll(some, static end => end.Seq));
@@ -48,7 +48,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
             }
         }
 
-        var isTruncated = number == first && page.Number > 0 && (await _pages.ReadAsync(page.Number - 1)).Ends is null;
+        var isTruncated = number == first && page.Number > 0
+            && (await _pages.ReadAsync(page.Number - 1)).Outcomes is null;
         return new HistoryPosition(timeMs, number, isTruncated);
     }
 
@@ -108,8 +109,8 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
             foreach (var (number, stored) in some.Zip(await node.Readers.ReadEndsAsync(some)))
             {
                 // The newest page is not in the store yet.
-                var page = stored.Ends is null ? await _pages.ReadAsync(number) : stored;
-                if (page.Ends is not null)
+                var page = stored.Outcomes is null ? await _pages.ReadAsync(number) : stored;
+                if (page.Outcomes is not null)
                 {
                     Offer(sample, page, from.Number, to.Number, page.EndedMs - sinceMs);
                     sinceMs = page.EndedMs;
@@ -124,7 +125,7 @@ internal sealed class WindowSampler(Replica node, HashSet<uint> queues, long epo
     {
         // Pages are classed by how long they took to fill: under 4 seconds, and then in steps of a factor of 16.
         var pace = BitOperations.Log2((ulong)Math.Max(0, filledInMs) >> 8) / 4;
-        var (first, ends) = (OutcomePage.FirstOf(page.Number), page.Ends!);
+        var (first, ends) = (OutcomePage.FirstOf(page.Number), page.Outcomes!);
         var (queue, isWanted) = (0U, false);
         for (var number = Math.Max(from, first); number < Math.Min(to, first + ends.Length); number++)
         {

@@ -141,7 +141,7 @@ internal sealed partial class ScheduleEndpoint
             new CalendarChangePreview(
                 CalendarCodec.Compile(known.Data), CalendarCodec.Compile(put.Data), zones, nowUnixMs).AddTo(
                 users.Where(static user => !user.View.IsBackfill)
-                    .Select(user => (user.Revision, epoch + user.View.KnownMs)),
+                    .Select(user => (user.Revision, epoch + user.View.PlannedUntilMs)),
                 into);
             return into;
         });

@@ -88,11 +88,11 @@ internal sealed record ScheduleSeen(long Schedule, long Revision, long DelayMs, 
 /// <summary>A new entry in a schedule's occurrence history.</summary>
 internal sealed record OccurrencesEnded(long Schedule, OccurrenceEntry Line) : Fact;
 
-/// <param name="KnownMs">Every occurrence up to this time must have an outcome.</param>
+/// <param name="PlannedUntilMs">Every occurrence up to this time must have an outcome.</param>
 /// <param name="Waiting">
 /// Occurrences that need no outcome, because they were still waiting for another run to finish.
 /// </param>
-internal sealed record ScheduleGone(long Schedule, long KnownMs, long[] Waiting) : Fact;
+internal sealed record ScheduleGone(long Schedule, long PlannedUntilMs, long[] Waiting) : Fact;
 
 /// <summary>The state of a changed run that has a key in an ordered queue, after an entry.</summary>
 /// <param name="Line">The queue and the key.</param>

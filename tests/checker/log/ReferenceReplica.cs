@@ -64,7 +64,7 @@ internal sealed class ReferenceReplica : IDisposable
                 static schedule => new TimeRewound(schedule.Seq, [.. schedule.Passed])),
         ];
         HasOccurrenceCome = Array.Exists(facts, static fact => fact is RunStarted);
-        _facts.CountHandOver(entry.Commands, _engine.Planning.NeededOccurrences(1).Count > 0);
+        _facts.CountHandOver(entry.Commands, _engine.Planning.ListUnplanned(1).Count > 0);
         return new EntryApplied(
             committed.At, index, entry.Term, _engine.Clock.NowMs, _engine.Digest, facts,
             [.. _check.State.Changed.Select(MoveOf)], CountQueues())

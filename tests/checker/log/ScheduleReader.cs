@@ -78,7 +78,7 @@ internal sealed class ScheduleReader
         {
             _revisions.Remove(gone.Seq);
             yield return new ScheduleGone(
-                gone.Seq, gone.KnownMs, [.. gone.Waiting.Select(static occurrence => occurrence.FireTimeMs)]);
+                gone.Seq, gone.PlannedUntilMs, [.. gone.Waiting.Select(static occurrence => occurrence.FireTimeMs)]);
         }
     }
 

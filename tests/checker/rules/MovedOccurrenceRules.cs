@@ -61,7 +61,9 @@ internal sealed class MovedOccurrenceRules(Counts counts)
     // An occurrence that is moved to before the schedule's creation does not exist.
     private static void Check(ScheduleFacts schedule, ScheduleGone gone)
     {
-        for (var ms = ((schedule.CreatedMs + MoveMsMax) / DayMs * DayMs) + DayMs; ms <= gone.KnownMs; ms += DayMs)
+        for (var ms = ((schedule.CreatedMs + MoveMsMax) / DayMs * DayMs) + DayMs;
+            ms <= gone.PlannedUntilMs;
+            ms += DayMs)
         {
             var isKnown = schedule.Ended.Contains(ms) || gone.Waiting.Contains(ms) || schedule.IsRewound(ms);
             Rule.Hold("P17", isKnown, $"Occurrence {ms} of schedule {gone.Schedule} has no outcome.");

@@ -125,7 +125,7 @@ internal sealed class OccurrenceRules(JobTable jobs, Counts counts)
     public void Check(ScheduleGone gone)
     {
         _schedules.Remove(gone.Schedule, out var schedule);
-        foreach (var occurrence in schedule!.Between(schedule.Definitions[0].AfterMs, gone.KnownMs))
+        foreach (var occurrence in schedule!.Between(schedule.Definitions[0].AfterMs, gone.PlannedUntilMs))
         {
             var isKnown = schedule.Ended.Contains(occurrence) || gone.Waiting.Contains(occurrence);
             Rule.Hold("P13", isKnown, $"Occurrence {occurrence} of schedule {gone.Schedule} has no outcome.");

@@ -61,7 +61,7 @@ public sealed class LeaderLossDetectorTests
         foreach (var node in cluster.Nodes)
         {
             new DotNextTimeouts(node.Node.Cluster, node.Options()).Multiply(8);
-            await AdaptiveElectionTimeout.StartOverAsync(node.Node.Cluster);
+            await AdaptiveElectionTimeout.RestartFollowerAsync(node.Node.Cluster);
         }
     }
 }

@@ -80,13 +80,13 @@ public sealed class ListTests
         await Eventually.Holds(
             () => present.Node.Members.Count == 4 && newcomer.Node.Members.Count == 4, "those that are there know it");
         await leader.StopAsync();
-        await newcomer.Node.StandAgainAsync(token);
+        await newcomer.Node.ResumeCandidacyAsync(token);
         await unreachable.StartAsync();
 
         // Three of four nodes are running and only the newcomer may stand for election. It needs all three votes, so it
         // cannot win until the outdated node has a member list that includes it.
         await Eventually.NeverHolds(() => newcomer.IsLeading, TimeSpan.FromSeconds(1));
-        await unreachable.Node.TakeMembersAsync(present.Node.MemberList, present.Node.MembersVersion);
+        await unreachable.Node.AdoptMembersAsync(present.Node.MemberList, present.Node.MembersVersion);
 
         await Eventually.Holds(() => newcomer.IsLeading, "the newcomer leads");
     }
@@ -113,7 +113,7 @@ public sealed class ListTests
         };
         await again.StartAsync();
 
-        await again.Node.TakeMembersAsync(leader.Node.MemberList, leader.Node.MembersVersion);
+        await again.Node.AdoptMembersAsync(leader.Node.MemberList, leader.Node.MembersVersion);
 
         Assert.Equal(isMeant ? 2 : 0, again.Node.Members.Count);
     }

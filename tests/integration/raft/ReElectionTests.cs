@@ -35,7 +35,7 @@ public sealed class ReElectionTests
         var before = node.Node.Term;
         await Eventually.Holds(() => node.Led.Contains(before), "the current term is announced");
         await node.Node.SuspendCandidacyAsync(TestContext.Current.CancellationToken);
-        await node.Node.StandAgainAsync(TestContext.Current.CancellationToken);
+        await node.Node.ResumeCandidacyAsync(TestContext.Current.CancellationToken);
 
         await Eventually.Holds(() => node.Led.Max() > before, $"election {round} is announced");
         Assert.Equal(ProposalOutcome.Applied, await node.ProposeAsync(RecordingState.Entry(1, round, 0)));

@@ -11,7 +11,7 @@ public sealed class TermTests
 {
     [Theory]
     [InlineData(long.MaxValue)]
-    [InlineData(DurableLog.TermLeapMax + 100)]
+    [InlineData(DurableLog.TermJumpMax + 100)]
     public async Task A_node_rejects_requests_with_an_implausible_term(long term)
     {
         await using var cluster = await TestCluster.StartAsync();
@@ -33,8 +33,8 @@ public sealed class TermTests
         await using var cluster = TestCluster.Create();
         await cluster.Nodes[0].StartAsync();
         var leader = new FakeLeader(cluster.Nodes[1].Self, cluster.Nodes[0].Self);
-        Assert.Equal(0, (await leader.AskAsync(leader.Message(DurableLog.TermLeapMax, 0, 0)))?.LastIndex);
-        Assert.Equal(DurableLog.TermLeapMax, cluster.Nodes[0].Node.Term);
+        Assert.Equal(0, (await leader.AskAsync(leader.Message(DurableLog.TermJumpMax, 0, 0)))?.LastIndex);
+        Assert.Equal(DurableLog.TermJumpMax, cluster.Nodes[0].Node.Term);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ internal sealed class AlertRules
         }
 
         var change = (ChangeAlerts)command;
-        if (change.Found.Any(static alert => alert.Cause.Length > 512 || alert.Key.Object.Length > 128
+        if (change.Firing.Any(static alert => alert.Cause.Length > 512 || alert.Key.Object.Length > 128
             || alert.Key.Namespace.Length > 128 || alert.Key.Name.Length is 0 or > 128)
             || change.Notifications.Any(
                 static notice => notice.Target.Length is 0 or > 128 || notice.Body.Length > 4_096))
@@ -38,8 +38,8 @@ internal sealed class AlertRules
             return;
         }
 
-        _open.ExceptWith(change.Over);
-        foreach (var alert in change.Found.Where(_ => _open.Count < 1_000))
+        _open.ExceptWith(change.Resolved);
+        foreach (var alert in change.Firing.Where(_ => _open.Count < 1_000))
         {
             _open.Add(alert.Key);
         }

@@ -23,7 +23,7 @@ internal sealed class BootstrapRules(ModelState state)
             throw new ModelMismatchException("Items are answered in the wrong era.");
         }
 
-        Expect.Code(result, ResultCode.WrongEra);
+        Expect.Code(result, ResultCode.BootstrapOutOfOrder);
         return false;
     }
 

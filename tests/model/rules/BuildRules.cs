@@ -42,9 +42,9 @@ internal sealed class BuildRules(ModelState state)
             return;
         }
 
-        var code = isNew && !claim.IsGoodbye ? MakeRoom(space, claim.Owner) : ResultCode.Done;
+        var code = isNew && !claim.IsStopping ? MakeRoom(space, claim.Owner) : ResultCode.Done;
         Expect.Code(result, code);
-        if (code != ResultCode.Done || (isNew && claim.IsGoodbye))
+        if (code != ResultCode.Done || (isNew && claim.IsStopping))
         {
             return;
         }
@@ -53,7 +53,7 @@ internal sealed class BuildRules(ModelState state)
         var nowMs = state.SteadyMs;
         var known = (claim.Namespace, claim.Set, claim.Build);
         var process = (claim.Namespace, claim.Set, claim.Build, claim.Process);
-        if (!claim.IsGoodbye)
+        if (!claim.IsStopping)
         {
             var order = _builds.TryGetValue(known, out var before) ? before.Order : ++_lastOrder;
             _builds[known] = (order, nowMs);

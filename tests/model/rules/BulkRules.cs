@@ -119,7 +119,7 @@ internal sealed class BulkRules(ModelState state, ChangeRules changes, CancelRul
         }
 
         Expect.Number(result.Number, changed, "The number of changed runs");
-        if (step.Place.IsEmpty)
+        if (step.Cursor.IsEmpty)
         {
             End(bulk);
             _changes.RemoveAll(change => change == bulk && change.Start.Scope.Batch != 0);

@@ -46,11 +46,11 @@ internal sealed class CalendarRules(ModelState state)
             // Days that have passed since a completed schedule's last occurrence stay excluded.
             if (schedule is { IsExhausted: true, Armed.Count: 0, Moves: false })
             {
-                schedule.KnownMs = Math.Max(schedule.KnownMs, state.ClockMs);
+                schedule.PlannedUntilMs = Math.Max(schedule.PlannedUntilMs, state.ClockMs);
             }
 
             ScheduleTransitions.Disarm(schedule, state.ClockMs);
-            schedule.IsExhausted = schedule.HasStartedAll;
+            schedule.IsExhausted = schedule.HasReachedRunLimit;
         }
     }
 

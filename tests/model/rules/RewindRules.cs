@@ -87,7 +87,9 @@ internal sealed class RewindRules(ModelState state)
         }
 
         schedule.Passed.RemoveAll(range => range.ToMs <= state.ClockMs);
-        var cameToMs = schedule is { Armed: [var next, ..], Moves: false } ? next.FireTimeMs - 1 : schedule.KnownMs;
+        var cameToMs = schedule is { Armed: [var next, ..], Moves: false }
+            ? next.FireTimeMs - 1
+            : schedule.PlannedUntilMs;
         var came = schedule.Came;
         schedule.Pass(Math.Max(came.FromMs, state.ClockMs + 1), came.Era == era ? cameToMs : came.ToMs);
         schedule.Pass(Math.Max(came.BeforeFromMs, state.ClockMs + 1), came.BeforeToMs);
@@ -98,7 +100,7 @@ internal sealed class RewindRules(ModelState state)
         };
 
         ScheduleTransitions.Disarm(schedule, state.ClockMs);
-        schedule.KnownMs = Math.Min(schedule.KnownMs, state.ClockMs);
+        schedule.PlannedUntilMs = Math.Min(schedule.PlannedUntilMs, state.ClockMs);
         schedule.DefinedAfterMs = Math.Min(schedule.DefinedAfterMs, state.ClockMs);
         schedule.PausedUntilMs = Math.Min(schedule.PausedUntilMs, state.ClockMs);
         schedule.MissedDueMs = Math.Min(schedule.MissedDueMs, state.ClockMs);
@@ -106,8 +108,8 @@ internal sealed class RewindRules(ModelState state)
         schedule.SplitMs = schedule.SplitMs > state.ClockMs ? state.ClockMs : schedule.SplitMs;
         schedule.ProcessedMs = Math.Min(schedule.ProcessedMs, state.ClockMs);
         schedule.FinishedMs = Math.Min(schedule.FinishedMs, state.ClockMs);
-        schedule.IsExhausted = schedule.HasStartedAll;
-        schedule.AwaitedMs = schedule.AwaitedMs > state.ClockMs ? null : schedule.AwaitedMs;
+        schedule.IsExhausted = schedule.HasReachedRunLimit;
+        schedule.ExpectedSinceMs = schedule.ExpectedSinceMs > state.ClockMs ? null : schedule.ExpectedSinceMs;
         schedule.ForgetWaitingThatComeAgain(state.ClockMs);
     }
 }

@@ -31,7 +31,7 @@ internal sealed partial class ScheduleCommandRules
 
         var goesOn = step.ReplacesMs is { } replacedMs
             ? schedule.Armed.Count > 0 && schedule.Armed[0].FireTimeMs == replacedMs && step.AfterMs < replacedMs
-            : step.AfterMs == schedule.KnownMs && schedule.NeedsOccurrences
+            : step.AfterMs == schedule.PlannedUntilMs && schedule.NeedsOccurrences
                 && !(schedule.IsPaused && step.Occurrences.Length > 0);
         var calendar = state.Namespaces[schedule.Namespace].Calendars
             .GetValueOrDefault(schedule.Spec.Rules.Calendar ?? "").Revision;
@@ -49,7 +49,7 @@ internal sealed partial class ScheduleCommandRules
         if (step.ReplacesMs is not null)
         {
             schedule.Armed.Clear();
-            schedule.KnownMs = step.AfterMs;
+            schedule.PlannedUntilMs = step.AfterMs;
             schedule.IsExhausted = false;
         }
 
@@ -68,7 +68,7 @@ internal sealed partial class ScheduleCommandRules
             var submittedMs = comesNow ? state.ClockMs : Math.Clamp(planned.DueMs, 0, state.ClockMs);
             var run = Prepare(schedule, in planned, submittedMs);
             records.Submitted(run);
-            schedule.KnownMs = schedule.Moves ? schedule.KnownMs : planned.FireTimeMs;
+            schedule.PlannedUntilMs = schedule.Moves ? schedule.PlannedUntilMs : planned.FireTimeMs;
             var occurrence = new ModelOccurrence(planned.FireTimeMs, Math.Max(0, planned.DueMs), run, isMissed)
             {
                 Merged = MergedOf(in step, taken, schedule.Moves),
@@ -98,7 +98,9 @@ internal sealed partial class ScheduleCommandRules
         if (step.Skipped is not { } skipped)
         {
             // During a pause, an empty step reports that nothing is left from before the pause.
-            schedule.KnownMs = schedule.IsPaused ? Math.Max(schedule.KnownMs, schedule.SplitMs ?? 0) : schedule.KnownMs;
+            schedule.PlannedUntilMs = schedule.IsPaused
+                ? Math.Max(schedule.PlannedUntilMs, schedule.SplitMs ?? 0)
+                : schedule.PlannedUntilMs;
             schedule.IsSettling = false;
             return;
         }
@@ -106,7 +108,7 @@ internal sealed partial class ScheduleCommandRules
         var outcome = schedule.Moves ? step.Calendar!.SkippedAs
             : skipped.LastMs <= schedule.PausedUntilMs ? ScheduleOutcome.SkippedPaused
             : ScheduleOutcome.SkippedMisfire;
-        schedule.KnownMs = skipped.LastMs;
+        schedule.PlannedUntilMs = skipped.LastMs;
         if (outcome == ScheduleOutcome.None)
         {
             return;

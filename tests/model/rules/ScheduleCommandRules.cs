@@ -200,7 +200,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             {
                 Spec = spec,
                 Queue = queue,
-                KnownMs = spec.BackfillAfterMs ?? state.ClockMs,
+                PlannedUntilMs = spec.BackfillAfterMs ?? state.ClockMs,
                 IsPaused = spec.IsPaused,
             };
             state.Schedules.Add((space.Name, known.Name), known);
@@ -208,7 +208,9 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         else
         {
             ScheduleTransitions.Disarm(known, state.ClockMs);
-            known.KnownMs = keepsTimes || known.IsBackfill ? known.KnownMs : StartOfNewTimes(known, spec.Rules);
+            known.PlannedUntilMs = keepsTimes || known.IsBackfill
+                ? known.PlannedUntilMs
+                : StartOfNewTimes(known, spec.Rules);
         }
 
         if (!known.IsBackfill)
@@ -223,7 +225,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
         if (!keepsTimes)
         {
             known.MovedAfterMs = known is { Moves: true, IsBackfill: false } && !wasPaused ? state.ClockMs : null;
-            (known.HasFirstTimes, known.SplitMs) = (known.Moves && isNew, null);
+            (known.IsFirstDefinition, known.SplitMs) = (known.Moves && isNew, null);
         }
 
         Restart(known, hasMoved, records);
@@ -234,9 +236,9 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     private long StartOfNewTimes(ModelSchedule schedule, SchedulePolicy rules) => (schedule, rules) switch
     {
         ({ IsPaused: false }, { HasFixedDelay: true }) => state.ClockMs,
-        ({ IsPaused: true }, { HasFixedDelay: true }) => Math.Min(schedule.KnownMs, state.ClockMs),
+        ({ IsPaused: true }, { HasFixedDelay: true }) => Math.Min(schedule.PlannedUntilMs, state.ClockMs),
         ({ IsPaused: false }, _) => Math.Max(state.ClockMs, schedule.ProcessedMs),
-        _ => Math.Max(schedule.KnownMs, schedule.ProcessedMs),
+        _ => Math.Max(schedule.PlannedUntilMs, schedule.ProcessedMs),
     };
 
     // Resets what belonged to the old definition.
@@ -244,7 +246,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     {
         known.RunsLeft = known.Spec.Rules.RunsMax;
         known.Failures = 0;
-        known.IsExhausted = known.HasStartedAll = known.IsSettling = false;
+        known.IsExhausted = known.HasReachedRunLimit = known.IsSettling = false;
         if (!hasMoved)
         {
             known.Came = default;
@@ -257,7 +259,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             ScheduleTransitions.DropWaiting(known, long.MaxValue, ScheduleOutcome.DroppedBuffer);
         }
 
-        known.DefinedAfterMs = known.KnownMs;
+        known.DefinedAfterMs = known.PlannedUntilMs;
         records.Revised(known);
         for (var i = 0; i < known.Waiting.Count; i++)
         {
@@ -287,7 +289,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
 
         if (schedule.IsPaused)
         {
-            schedule.IsSettling = schedule.KnownMs < schedule.SplitMs && !schedule.IsExhausted;
+            schedule.IsSettling = schedule.PlannedUntilMs < schedule.SplitMs && !schedule.IsExhausted;
             return !schedule.IsSettling;
         }
 
@@ -363,8 +365,10 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
 
                 schedule.IsPaused = schedule.IsPausedByDelete = schedule.IsSettling = false;
                 schedule.SplitMs = null;
-                schedule.KnownMs =
-                    schedule.HasFixedDelay ? Math.Max(schedule.KnownMs + 1, state.ClockMs) : schedule.KnownMs;
+                schedule.PlannedUntilMs =
+                    schedule.HasFixedDelay
+                        ? Math.Max(schedule.PlannedUntilMs + 1, state.ClockMs)
+                        : schedule.PlannedUntilMs;
                 schedule.Note = "";
                 schedule.Failures = 0;
                 state.WriteDown(schedule, ended: 0);

@@ -147,12 +147,12 @@ internal sealed class ScheduleTransitions(ModelState state)
         {
             // Without upcoming fire times, nothing is open before the pause.
             var isIdle = schedule.IsExhausted || schedule.HasFixedDelay;
-            schedule.KnownMs = isIdle ? Math.Max(schedule.KnownMs, nowMs) : schedule.KnownMs;
+            schedule.PlannedUntilMs = isIdle ? Math.Max(schedule.PlannedUntilMs, nowMs) : schedule.PlannedUntilMs;
             schedule.SplitMs = schedule.Moves ? nowMs : null;
         }
 
         schedule.IsPaused = true;
-        schedule.AwaitedMs = null;
+        schedule.ExpectedSinceMs = null;
     }
 
     /// <summary>Drops the planned runs.</summary>
@@ -160,9 +160,9 @@ internal sealed class ScheduleTransitions(ModelState state)
     {
         schedule.IsExhausted &= schedule.Armed.Count == 0;
         var openAfterMs = schedule.HasFixedDelay ? nowMs : Math.Max(nowMs, schedule.ProcessedMs);
-        schedule.KnownMs = schedule.Armed.Count > 0 && !schedule.Moves
+        schedule.PlannedUntilMs = schedule.Armed.Count > 0 && !schedule.Moves
             ? Math.Min(schedule.Armed[0].FireTimeMs - 1, openAfterMs)
-            : schedule.KnownMs;
+            : schedule.PlannedUntilMs;
         schedule.Armed.Clear();
     }
 
@@ -179,14 +179,14 @@ internal sealed class ScheduleTransitions(ModelState state)
 
     private static void Merge(ModelSchedule schedule, ModelOccurrence occurrence)
     {
-        schedule.KnownMs = occurrence.FireTimeMs;
+        schedule.PlannedUntilMs = occurrence.FireTimeMs;
         if (occurrence.Merged is { Count: > 0 } merged)
         {
-            schedule.KnownMs = Math.Max(schedule.KnownMs, merged.LastMs);
+            schedule.PlannedUntilMs = Math.Max(schedule.PlannedUntilMs, merged.LastMs);
             schedule.Came = schedule.Came with
             {
                 FromMs = Math.Min(schedule.Came.FromMs, merged.FirstMs),
-                ToMs = schedule.KnownMs,
+                ToMs = schedule.PlannedUntilMs,
             };
             schedule.WriteDown(
                 ScheduleOutcome.Merged, merged.FirstMs, merged.LastMs, merged.Count, merged.IsAtLeast, run: 0);
@@ -237,7 +237,7 @@ internal sealed class ScheduleTransitions(ModelState state)
         {
             Disarm(schedule, state.ClockMs);
             DropWaiting(schedule, long.MaxValue, ScheduleOutcome.DroppedBuffer);
-            schedule.IsExhausted = schedule.HasStartedAll = true;
+            schedule.IsExhausted = schedule.HasReachedRunLimit = true;
         }
     }
 }

@@ -97,7 +97,7 @@ internal sealed class SubmitRules(ModelState state)
         }
 
         batch = batch?.Number > state.CheckedSeq ? null : batch;
-        if (!spec.Batch.IsEmpty && batch is not { TakesJobs: true })
+        if (!spec.Batch.IsEmpty && batch is not { AcceptsJobs: true })
         {
             Expect.Answer(result, batch is null ? ResultCode.BatchNotFound : ResultCode.BatchDone, null, about);
             return;
@@ -201,7 +201,7 @@ internal sealed class SubmitRules(ModelState state)
         var isKnown = state.Schedules.TryGetValue((space.Name, name), out schedule);
         if (isKnown && schedule!.Revision > state.CheckedSeq)
         {
-            Expect.Answer(result, ResultCode.Overtaken, null, about);
+            Expect.Answer(result, ResultCode.ChangedConcurrently, null, about);
             return false;
         }
 

@@ -58,7 +58,7 @@ internal sealed class ModelBatch(string space, string name, OpenBatch open, long
     /// </summary>
     public bool IsQuiet => AwaitsFollowUpOf.Count == 0 && Members.All(static run => run.State > RunState.Leased);
 
-    public bool TakesJobs => !IsCancelled && !(IsDone && IsQuiet);
+    public bool AcceptsJobs => !IsCancelled && !(IsDone && IsQuiet);
 
     public bool HasDead => Members.Any(static run => run.State is RunState.Dead or RunState.Unknown);
 
@@ -77,7 +77,7 @@ internal sealed class ModelBatch(string space, string name, OpenBatch open, long
     /// <summary>
     /// The combined outcome of the schedule run and its batch, as recorded in the schedule's history.
     /// </summary>
-    public RunState EndOfRun => Run!.State switch
+    public RunState RunOutcome => Run!.State switch
     {
         RunState.Dead or RunState.Unknown => Run.State,
         _ when IsCancelled => HasDead ? RunState.Dead : RunState.Cancelled,

@@ -21,7 +21,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
 
     public required ScheduleSpec Spec { get; set; }
     public required ModelQueue Queue { get; set; }
-    public long KnownMs { get; set; }
+    public long PlannedUntilMs { get; set; }
     public long PausedUntilMs { get; set; } = long.MinValue;
     public bool IsPaused { get; set; }
 
@@ -32,7 +32,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public bool IsExhausted { get; set; }
 
     /// <summary>True if it has reached its maximum number of runs.</summary>
-    public bool HasStartedAll { get; set; }
+    public bool HasReachedRunLimit { get; set; }
 
     /// <summary>
     /// The range of occurrences fired in the given clock era, and the range fired in the era before it. A new era
@@ -62,10 +62,10 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     /// The fire time of the first occurrence since the last success or pause. The schedule's lateness is measured from
     /// this time.
     /// </summary>
-    public long? AwaitedMs { get; set; }
+    public long? ExpectedSinceMs { get; set; }
 
-    /// <summary>The fire time of the occurrence that follows AwaitedMs; 0 if it is not known yet.</summary>
-    public long AfterAwaitedMs { get; set; }
+    /// <summary>The fire time of the occurrence that follows ExpectedSinceMs; 0 if it is not known yet.</summary>
+    public long NextExpectedMs { get; set; }
 
     /// <summary>Due time of the last catch-up run.</summary>
     public long MissedDueMs { get; set; }
@@ -97,16 +97,16 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
 
     public long? LateSinceMs(long nowMs)
     {
-        if (AwaitedMs is null || (Spec.Rules.LateAfterMs == 0 && IsBackfill))
+        if (ExpectedSinceMs is null || (Spec.Rules.LateAfterMs == 0 && IsBackfill))
         {
             return null;
         }
 
         // Times before cluster creation are clamped to the creation time.
-        var awaitedMs = Math.Max(1, AwaitedMs.Value);
+        var awaitedMs = Math.Max(1, ExpectedSinceMs.Value);
         var minutes = Running.Count + Waiting.Count == 0 ? 5
-            : AfterAwaitedMs == 0 ? 240
-            : Math.Clamp((AfterAwaitedMs - awaitedMs) / 60_000.0, 5, 240);
+            : NextExpectedMs == 0 ? 240
+            : Math.Clamp((NextExpectedMs - awaitedMs) / 60_000.0, 5, 240);
 
         // A custom lateness threshold is rounded up to whole seconds.
         var sinceMs = awaitedMs + (Spec.Rules.LateAfterMs == 0
@@ -120,7 +120,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
             : run.IsLive ? 0
             : run.Batch!.RunStartedMs;
         var timeoutUntilMs = Spec.Rules.LateAfterMs == 0 && workedSinceMs > 0
-            ? workedSinceMs + (3L * UsualRunMs)
+            ? workedSinceMs + (3L * TypicalRunMs)
             : 0;
         return sinceMs > nowMs || timeoutUntilMs > nowMs ? null : Math.Max(sinceMs, timeoutUntilMs);
     }
@@ -131,10 +131,10 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     /// </summary>
     public void Await(long fireTimeMs)
     {
-        AfterAwaitedMs = AwaitedMs is null ? Armed.FirstOrDefault()?.FireTimeMs ?? 0
-            : AfterAwaitedMs == 0 ? fireTimeMs
-            : AfterAwaitedMs;
-        AwaitedMs ??= fireTimeMs;
+        NextExpectedMs = ExpectedSinceMs is null ? Armed.FirstOrDefault()?.FireTimeMs ?? 0
+            : NextExpectedMs == 0 ? fireTimeMs
+            : NextExpectedMs;
+        ExpectedSinceMs ??= fireTimeMs;
     }
 
     public long MisfireThresholdMs => Spec.Rules.MisfireThresholdMs == 0 ? 60_000 : Spec.Rules.MisfireThresholdMs;
@@ -145,8 +145,8 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public bool HasFixedDelay => Spec.Rules.HasFixedDelay;
 
     /// <summary>
-    /// Whether the calendar moves occurrences. <see cref="KnownMs"/> then is the last occurrence that has fired or was
-    /// skipped.
+    /// Whether the calendar moves occurrences. <see cref="PlannedUntilMs"/> then is the last occurrence that
+    /// has fired or was skipped.
     /// </summary>
     public bool Moves => Spec.Rules.MovesOccurrences;
 
@@ -154,7 +154,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public long? MovedAfterMs { get; set; }
 
     /// <summary>True if no put has changed the moved fire times with which the schedule was created.</summary>
-    public bool HasFirstTimes { get; set; }
+    public bool IsFirstDefinition { get; set; }
 
     /// <summary>The occurrences up to this time belong to the fire times that a put is about to replace.</summary>
     public long? SplitMs { get; set; }
@@ -171,7 +171,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public void NoteFinish(long nowMs)
     {
         FinishedMs = nowMs;
-        KnownMs = HasFixedDelay && !IsPaused ? Math.Max(KnownMs + 1, nowMs) : KnownMs;
+        PlannedUntilMs = HasFixedDelay && !IsPaused ? Math.Max(PlannedUntilMs + 1, nowMs) : PlannedUntilMs;
     }
 
     /// <summary>
@@ -235,7 +235,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     }
 
     /// <summary>The median duration of recent successful runs.</summary>
-    public int UsualRunMs
+    public int TypicalRunMs
     {
         get
         {
@@ -253,7 +253,7 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
         : Armed.FirstOrDefault()?.DueMs;
 
     public override string ToString() =>
-        $"schedule {Name} ({Seq}, revision {Revision}, known {KnownMs}, armed {string.Join(" ", Armed)}, "
+        $"schedule {Name} ({Seq}, revision {Revision}, known {PlannedUntilMs}, armed {string.Join(" ", Armed)}, "
         + $"{Waiting.Count} waiting, {Running.Count} running"
         + $"{(IsPaused ? ", paused" : "")}{(IsExhausted ? ", done" : "")})";
 }

@@ -55,7 +55,7 @@ internal sealed partial class ModelState
         batch.IsDone = true;
         foreach (var kind in batch.Wants.Where(kind => kind == FollowUpKind.OnBatchSuccess
             ? !batch.HasFailed
-            : batch.Run is null || batch.EndOfRun is RunState.Dead or RunState.Unknown).Order().ToArray())
+            : batch.Run is null || batch.RunOutcome is RunState.Dead or RunState.Unknown).Order().ToArray())
         {
             batch.Wants.Remove(kind);
             Owed[(batch.Number, kind)] = 0;

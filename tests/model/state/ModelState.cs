@@ -504,7 +504,7 @@ internal sealed partial class ModelState
             batch?.RunMs = (int)Math.Clamp(ClockMs - batch.RunStartedMs, 0, int.MaxValue);
         }
 
-        var (end, runMs) = batch is null ? (run.State, run.RunMs) : (batch.EndOfRun, batch.RunMs);
+        var (end, runMs) = batch is null ? (run.State, run.RunMs) : (batch.RunOutcome, batch.RunMs);
         if (isCorrected && (!run.HasEndedForSchedule || end == batch?.Recorded))
         {
             return;
@@ -518,7 +518,7 @@ internal sealed partial class ModelState
         if (end == RunState.Succeeded)
         {
             schedule.SucceededMs = ClockMs;
-            schedule.AwaitedMs = null;
+            schedule.ExpectedSinceMs = null;
             schedule.Failures = 0;
         }
         else if (!isCorrected && end is RunState.Dead or RunState.Unknown)

@@ -7,14 +7,14 @@ internal sealed class ModelRecordLiveness(Func<long> applied) : IRecordLiveness
 {
     public bool[] AreNeeded(ReadOnlyMemory<long> runs) => Map(runs, StoreModel.IsNeeded);
 
-    public bool[] AreSeen(ReadOnlyMemory<OutcomeRecord> ends) =>
-        Map(ends, static (end, index) => StoreModel.IsSeen(end.Seq, index));
+    public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
+        Map(ends, static (end, index) => StoreModel.IsRetained(end.Seq, index));
 
-    public bool IsSeen(in SessionRecord session) => true;
+    public bool IsRetained(in SessionRecord session) => true;
 
-    public bool IsSeen(in OutcomePage page) => true;
+    public bool IsRetained(in OutcomePage page) => true;
 
-    public bool IsSeen(in PeriodRecord period) => true;
+    public bool IsRetained(in PeriodRecord period) => true;
 
     private bool[] Map<T>(ReadOnlyMemory<T> items, Func<T, long, bool> holds)
     {

@@ -29,7 +29,7 @@ internal static class StoreModel
     public static bool IsNeeded(long seq, long index) => seq % 4 == 0 || index < seq + NeededEntries;
 
     /// <summary>Whether a run's outcome record must be retained after its other records are no longer needed.</summary>
-    public static bool IsSeen(long seq, long index) => seq % 4 == 1 && index < seq + SeenEntries;
+    public static bool IsRetained(long seq, long index) => seq % 4 == 1 && index < seq + SeenEntries;
 
     /// <summary>Writes the records of an entry.</summary>
     public static void Apply(IJobStore store, long index)
@@ -116,7 +116,7 @@ internal static class StoreModel
         for (var i = 0; i < Block; i++)
         {
             var seq = seqs[i];
-            if (seq <= index && !IsNeeded(seq, index) && !IsSeen(seq, index))
+            if (seq <= index && !IsNeeded(seq, index) && !IsRetained(seq, index))
             {
                 // Compaction may or may not have removed records that are no longer needed, so substitute the expected
                 // value for any that are missing.

@@ -332,7 +332,7 @@ public sealed class AlertMonitorTests : IDisposable
             _cluster.Leader, queue, handlerTime, () => _outage ?? (_random.Next(50) == 0 ? "Not now." : null))
         {
             Failure = failure,
-            Acked = items => _cluster.Returned.Note(items),
+            Acked = items => _cluster.Returned.Record(items),
         };
         _ = _cluster.Leader.Scheduler.RunAsync(worker.RunAsync);
         return worker;

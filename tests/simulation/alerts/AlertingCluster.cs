@@ -63,8 +63,8 @@ internal sealed class AlertingCluster : IDisposable
     {
         foreach (var change in commands.OfType<ChangeAlerts>())
         {
-            _open.ExceptWith(change.Over);
-            _opened.AddRange(change.Found.Where(found => _open.Add(found.Key)));
+            _open.ExceptWith(change.Resolved);
+            _opened.AddRange(change.Firing.Where(found => _open.Add(found.Key)));
         }
     }
 

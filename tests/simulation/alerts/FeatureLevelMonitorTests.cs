@@ -58,7 +58,7 @@ public sealed class FeatureLevelMonitorTests
                 leader.Rest(BetweenLooks);
                 peers.Find(last)!.Receive(
                     new NodeReport { NewestFeatureLevel = FeatureLevels.Newest, IsFinalizeManual = isManual });
-                leader.Run(levels.LookAsync);
+                leader.Run(levels.CheckAsync);
             }
         }
     }
@@ -110,7 +110,7 @@ public sealed class FeatureLevelMonitorTests
                     peers.Find(last)!.Receive(new NodeReport { NewestFeatureLevel = level });
                 }
 
-                leader.Run(levels.LookAsync);
+                leader.Run(levels.CheckAsync);
             }
         }
     }

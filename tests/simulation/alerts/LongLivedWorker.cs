@@ -63,7 +63,7 @@ internal sealed class LongLivedWorker(
 
     public void Recall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
 
-    public void Ended(string reason) => _session = null;
+    public void OnClosed(string reason) => _session = null;
 
     private async Task HandleAsync(LeaseView lease, SessionConnection session)
     {

@@ -45,7 +45,7 @@ public sealed class MemberClockTests
         const long Ms = TimeSpan.TicksPerMillisecond;
         Exchange(aheadMs: 0, toMs: 200, backMs: 3);
         Exchange(aheadMs: 0, toMs: 10, backMs: 90);
-        var own = ClockReading.OfOwnClock(_time);
+        var own = ClockReading.ReadLocal(_time);
         var behind = new ClockReading(own.OffsetTicks - TimeSpan.TicksPerHour);
         var member = new ClockReading(own.OffsetTicks - (3 * Ms), (3 + 10 + 1) * Ms);
 

@@ -37,17 +37,17 @@ internal sealed class MemberLog : IClusterLog
         return Task.CompletedTask;
     }
 
-    public Task StandAgainAsync(CancellationToken token)
+    public Task ResumeCandidacyAsync(CancellationToken token)
     {
         LeaderTerm = LeaderTerm < 0 ? ++Term : LeaderTerm;
         return Task.CompletedTask;
     }
 
     public Task<long> CheckpointAsync(CancellationToken token) => throw new NotSupportedException();
-    public Task TakeMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
-    public Task MoveMemberAsync(ClusterMember member) => throw new NotSupportedException();
+    public Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version) => throw new NotSupportedException();
+    public Task UpdateAddressAsync(ClusterMember member) => throw new NotSupportedException();
     public IDisposable PauseProposals() => throw new NotSupportedException();
-    public bool IsDismissed(string nodeId) => false;
+    public bool IsRemoved(string nodeId) => false;
 
-    public bool IsDismissedName(string name) => false;
+    public bool IsRemovedName(string name) => false;
 }

@@ -47,9 +47,9 @@ public sealed class CostlyScheduleTests : IDisposable
 
         public static ReadOnlyMemory<byte> Costly { get; } = new byte[] { 1 };
 
-        public InstallTimeZoneData? Own => null;
+        public InstallTimeZoneData? DefaultZones => null;
 
-        public bool IsOutOfSteps { get; private set; }
+        public bool IsOverBudget { get; private set; }
 
         public void Use(in ZoneFile zones)
         {
@@ -57,8 +57,8 @@ public sealed class CostlyScheduleTests : IDisposable
 
         public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null)
         {
-            IsOutOfSteps = isQuick && !definition.IsEmpty;
-            return IsOutOfSteps ? throw new InvalidOperationException("It takes too long.") : _calendar;
+            IsOverBudget = isQuick && !definition.IsEmpty;
+            return IsOverBudget ? throw new InvalidOperationException("It takes too long.") : _calendar;
         }
     }
 }

@@ -11,7 +11,7 @@ public sealed class DeliveredBlockTests
     {
         var block = BlockOf(FencingToken.None, Enumerable.Repeat(Limits.PayloadBytesMax, 40).Prepend(0));
 
-        var parts = block.InParts().ToList();
+        var parts = block.Split().ToList();
 
         Assert.Equal(3, parts.Count);
         Assert.All(parts, static part => Assert.InRange(
@@ -24,7 +24,7 @@ public sealed class DeliveredBlockTests
     {
         var block = BlockOf(new FencingToken(7), Enumerable.Repeat(Limits.PayloadBytesMax, 40));
 
-        Assert.Same(block, Assert.Single(block.InParts()));
+        Assert.Same(block, Assert.Single(block.Split()));
     }
 
     private static DeliveredBlock BlockOf(FencingToken first, IEnumerable<int> sizes) => new(

@@ -59,8 +59,8 @@ public sealed class EngineHostTests : IDisposable
         var needs = new EngineRecordLiveness(empty);
 
         Assert.Throws<InvalidOperationException>(() => needs.AreNeeded(new long[] { 1 }));
-        Assert.Throws<InvalidOperationException>(() => needs.AreSeen(new OutcomeRecord[] { new() { Seq = 1 } }));
-        Assert.Throws<InvalidOperationException>(() => needs.IsSeen(default(SessionRecord)));
+        Assert.Throws<InvalidOperationException>(() => needs.AreRetained(new OutcomeRecord[] { new() { Seq = 1 } }));
+        Assert.Throws<InvalidOperationException>(() => needs.IsRetained(default(SessionRecord)));
         Assert.False(new EngineRecordLiveness(_host).AreNeeded(new long[] { 1 })[0]);
     }
 

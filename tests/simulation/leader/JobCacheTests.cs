@@ -38,15 +38,15 @@ public sealed class JobCacheTests
             cache.Add(new JobRecord { Seq = seq });
         }
 
-        cache.DropOlder();
+        cache.EvictOld();
         cache.Add(new JobRecord { Seq = jobs + 1 });
         Assert.True(cache.Has(1));
 
-        cache.DropOlder();
+        cache.EvictOld();
         Assert.False(cache.Has(1));
         Assert.True(cache.Has(jobs + 1));
 
-        cache.DropOlder();
+        cache.EvictOld();
         Assert.False(cache.Has(jobs + 1));
         Assert.InRange(YoungOf(cache).Capacity, 0, 100);
     }

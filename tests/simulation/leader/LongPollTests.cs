@@ -19,7 +19,7 @@ public sealed class LongPollTests : IDisposable
         new("default", ["q"], "w", "", 10_000, SessionIds.TextOf(Session), [], [])
         {
             NewId = Session,
-            IsWithoutStream = true,
+            IsPolling = true,
         };
 
     private readonly FaultFreeLeader _leader;
@@ -60,7 +60,7 @@ public sealed class LongPollTests : IDisposable
     [Fact]
     public void A_single_use_session_is_closed_only_after_its_last_ack()
     {
-        var once = Hello with { IsForOneTake = true };
+        var once = Hello with { IsSinglePoll = true };
         var running = StartJob(once);
 
         _leader.Run(() => PollAsync(once with { HeldTokens = [running.Token.Value] }, Second));
@@ -74,7 +74,7 @@ public sealed class LongPollTests : IDisposable
     [Fact]
     public void An_ack_does_not_close_a_single_use_session_under_an_open_poll()
     {
-        var once = Hello with { IsForOneTake = true };
+        var once = Hello with { IsSinglePoll = true };
         var first = StartJob(once);
         RunRef second = default;
 

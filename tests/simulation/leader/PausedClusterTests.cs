@@ -97,7 +97,7 @@ public sealed class PausedClusterTests : IDisposable
         foreach (var aheadMs in (int[])[300, 0, 200, 100])
         {
             _group.ClocksAhead = TimeSpan.FromMilliseconds(aheadMs);
-            _group.FollowClocks(_group.ClocksAhead);
+            _group.SteerClock(_group.ClocksAhead);
             _group.Run(async () => seqs.AddRange(await _group.SubmitAsync("default", "q", 2)));
         }
 
@@ -131,13 +131,13 @@ public sealed class PausedClusterTests : IDisposable
         var now = _group.Time.GetUtcNow().ToUnixTimeMilliseconds();
         _group.Read(engine =>
         {
-            engine.ContinueAs(Guid.NewGuid(), now, isPaused: true);
+            engine.RestoreAsNewCluster(Guid.NewGuid(), now, isPaused: true);
             return true;
         });
         _group.ChangeTerm();
     }
 
-    private void Release() => _group.Run(() => _group.Runtime.ReleaseAsync(
+    private void Release() => _group.Run(() => _group.Runtime.ResumeClusterAsync(
         "test", new ClockReading(_group.Time.WallOffsetTicks() - _group.Time.WallOffset.Ticks)));
 
     private FixedDurationWorker Open(int slots = 10)

@@ -169,6 +169,6 @@ public sealed class PayloadPrefetcherTests : IAsyncDisposable
 
         public void Recall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
 
-        public void Ended(string reason) => Assert.Equal(DisconnectReason.NotLeader, reason);
+        public void OnClosed(string reason) => Assert.Equal(DisconnectReason.NotLeader, reason);
     }
 }

@@ -64,7 +64,7 @@ public sealed class PollingWorkerViewTests
         var hello = new WorkerHello("default", ["q"], "w", "", (long)Ttl.TotalMilliseconds, "", [], [])
         {
             NewId = Session,
-            IsWithoutStream = true,
+            IsPolling = true,
             DeclaredSlots = slots,
         };
         leader.Run(async () =>

@@ -60,9 +60,9 @@ public sealed class RejectedStepTests : IDisposable
         /// <summary>If true, the next fire time is not after the previous fire time.</summary>
         public bool IsStuck { get; set; }
 
-        public InstallTimeZoneData? Own => null;
+        public InstallTimeZoneData? DefaultZones => null;
 
-        public bool IsOutOfSteps => false;
+        public bool IsOverBudget => false;
 
         public void Use(in ZoneFile zones)
         {

@@ -25,12 +25,12 @@ public sealed class RoundRobinQueueTests
         Add("a", 1, 2, 3);
         Add("b", 10, 11);
 
-        Assert.Equal((1, false), (_ring.TakeMore(out var isLast), isLast));
-        Assert.Equal((2, false), (_ring.TakeMore(out isLast), isLast));
+        Assert.Equal((1, false), (_ring.TakeKeepingTurn(out var isLast), isLast));
+        Assert.Equal((2, false), (_ring.TakeKeepingTurn(out isLast), isLast));
         _ring.EndTurn();
-        Assert.Equal((10, false), (_ring.TakeMore(out isLast), isLast));
-        Assert.Equal((11, true), (_ring.TakeMore(out isLast), isLast));
-        Assert.Equal((3, true), (_ring.TakeMore(out isLast), isLast));
+        Assert.Equal((10, false), (_ring.TakeKeepingTurn(out isLast), isLast));
+        Assert.Equal((11, true), (_ring.TakeKeepingTurn(out isLast), isLast));
+        Assert.Equal((3, true), (_ring.TakeKeepingTurn(out isLast), isLast));
         Assert.Empty(_ring);
     }
 

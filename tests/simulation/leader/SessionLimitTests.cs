@@ -19,7 +19,7 @@ public sealed class SessionLimitTests
         cluster.Run(() => OpenAsync("other"));
 
         Task OpenAsync(string client) => cluster.Runtime.OpenWorkerAsync(
-            client, new WorkerHello("default", ["q"], "poller", "1", Limits.HoldMsMax, "", [], []),
+            client, new WorkerHello("default", ["q"], "poller", "1", Limits.PollTtlMsMax, "", [], []),
             new FixedDurationWorker(cluster.Time, 0, TimeSpan.Zero, null));
     }
 }

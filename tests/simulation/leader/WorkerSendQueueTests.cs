@@ -127,6 +127,6 @@ public sealed class WorkerSendQueueTests : IDisposable
 
         public void Recall(IReadOnlyList<string> queues) => sent.Add($"recall {Assert.Single(queues)}");
 
-        public void Ended(string reason) => sent.Add($"ended {reason}");
+        public void OnClosed(string reason) => sent.Add($"ended {reason}");
     }
 }

@@ -42,7 +42,7 @@ public sealed class MemberChangeTests : IDisposable
         _changes = new MemberChanges(self, _leader.Runtime, _peers, _log, reports, transfer);
         _monitor = new AutoReplaceMonitor(node, _peers, _changes, self.Loggers);
         _member = new LocalMember(
-            self, node, status, _peers, _log, copies: null, static _ => Task.CompletedTask, _ => _isRetired = true);
+            self, node, status, _peers, _log, duplicates: null, static _ => Task.CompletedTask, _ => _isRetired = true);
         _log.Members = [AddressOf("n1").ToMember("1"), AddressOf("n2").ToMember("2"), AddressOf("n3").ToMember("3")];
         _peers.Follow(_log.Members);
         Start("n2");

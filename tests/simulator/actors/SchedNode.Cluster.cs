@@ -32,7 +32,7 @@ internal sealed partial class SchedNode
     public Task<bool> RemoveMemberAsync(ClusterMember member, CancellationToken token) =>
         Log.RemoveAsync(NumberOf(member) - 1);
 
-    public Task TakeMembersAsync(ReadOnlyMemory<byte> list, long version)
+    public Task AdoptMembersAsync(ReadOnlyMemory<byte> list, long version)
     {
         var members = new NodeList(JsonSerializer.Deserialize<ListedNode[]>(list.Span)!, version);
         if (MembersVersion >= 0 ? members.Has(Number - 1) : members.Nodes.Contains(new ListedNode(Number - 1, Disk.Id)))
@@ -43,7 +43,7 @@ internal sealed partial class SchedNode
         return Task.CompletedTask;
     }
 
-    public Task MoveMemberAsync(ClusterMember member) => Task.CompletedTask;
+    public Task UpdateAddressAsync(ClusterMember member) => Task.CompletedTask;
 
     public Task SuspendCandidacyAsync(CancellationToken token)
     {
@@ -51,7 +51,7 @@ internal sealed partial class SchedNode
         return Task.CompletedTask;
     }
 
-    public Task StandAgainAsync(CancellationToken token)
+    public Task ResumeCandidacyAsync(CancellationToken token)
     {
         Log.StandAgain();
         return Task.CompletedTask;
@@ -59,9 +59,9 @@ internal sealed partial class SchedNode
 
     public IDisposable PauseProposals() => new Hold(Log);
 
-    public bool IsDismissed(string nodeId) => false;
+    public bool IsRemoved(string nodeId) => false;
 
-    public bool IsDismissedName(string name) => false;
+    public bool IsRemovedName(string name) => false;
 
     private static int NumberOf(ClusterMember member) =>
         1 + Array.FindIndex(Addresses, each => each.Name == member.Name);
@@ -94,13 +94,13 @@ internal sealed partial class SchedNode
         foreach (var link in _peers.Others)
         {
             var timeout = TimeSpan.FromSeconds(1);
-            if (await link.AskAsync(_reports.Make(), timeout, CancellationToken.None) is { } report)
+            if (await link.ExchangeAsync(_reports.Build(), timeout, CancellationToken.None) is { } report)
             {
                 await member.FollowAsync(report);
             }
         }
 
-        clocks.Look();
+        clocks.Check();
     }
 
     private Task JoinAsync()
@@ -108,7 +108,7 @@ internal sealed partial class SchedNode
         if (!Disk.IsAdmitted)
         {
             Disk.IsAdmitted = true;
-            _status.IsOutside = false;
+            _status.IsWaitingToJoin = false;
             Log.Start();
         }
 

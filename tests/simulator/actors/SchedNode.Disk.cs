@@ -40,7 +40,7 @@ internal sealed partial class SchedNode
     {
         try
         {
-            await monitor.LookAsync(CancellationToken.None);
+            await monitor.CheckAsync(CancellationToken.None);
             LookAtDisk(monitor);
         }
         catch (Exception error)

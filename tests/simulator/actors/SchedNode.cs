@@ -87,7 +87,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         Runtime.Failed += (error, _) => world.Fail(error);
         var self = new LocalNode(NewSettings(), Disk.Id, process.Clock, world.Loggers(process.Name));
         var alerts = new NodeAlerts(process.Name, process.Clock, self.Loggers.CreateLogger(WorldLogger.Alerts));
-        _status = new NodeStatus(alerts, _diskState) { IsOutside = !Disk.IsAdmitted };
+        _status = new NodeStatus(alerts, _diskState) { IsWaitingToJoin = !Disk.IsAdmitted };
         _peers = NewPeers(self.Settings);
         _replica = new Replica(self, _status)
         {
@@ -99,7 +99,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         _reports = new NodeReportBuilder(self, _replica, _status, _peers, this);
         var leadershipTransfer = new LeadershipTransfer(self, alerts, _peers, this, _reports);
         var member = new LocalMember(
-            self, _replica, _status, _peers, this, copies: null, _ => JoinAsync(), _ => world.Dismiss(this));
+            self, _replica, _status, _peers, this, duplicates: null, _ => JoinAsync(), _ => world.Dismiss(this));
         Log.MembersChanged += () => Follow(_peers);
         KeepAsking(member, new ClockMonitor(_replica, _status, _peers));
         WatchDisk(self, leadershipTransfer);
@@ -122,7 +122,7 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
 
     /// <summary>True if schedules have planned runs that were computed with older time zone data.</summary>
     public bool HasOutdatedOccurrences =>
-        _host.Read(static engine => engine.Planning.OutdatedOccurrences(0, 1).Schedules.Count > 0);
+        _host.Read(static engine => engine.Planning.ListOutdated(0, 1).Schedules.Count > 0);
 
     public string? Leader => Log.LeaderHint is { } node ? AddressOf(node + 1).Name : null;
 

@@ -16,9 +16,9 @@ internal sealed class ShortDayCalendar : ICalendar
 
     private readonly ScheduleCalendar _real = new();
 
-    public InstallTimeZoneData? Own => _real.Own;
+    public InstallTimeZoneData? DefaultZones => _real.DefaultZones;
 
-    public bool IsOutOfSteps => _real.IsOutOfSteps;
+    public bool IsOverBudget => _real.IsOverBudget;
 
     /// <summary>The date of a day of the cycle, counted from 0.</summary>
     public static string DateOf(long day) => $"1970-01-{day + 1:00}";

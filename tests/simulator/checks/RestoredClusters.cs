@@ -114,7 +114,7 @@ internal sealed class RestoredClusters(ulong seed, Timeline timeline, Counts cou
 
         public void Begin(Guid id, DateTimeOffset now)
         {
-            _host.Locked(engine => engine.ContinueAs(id, now.ToUnixTimeMilliseconds(), isPaused: true));
+            _host.Locked(engine => engine.RestoreAsNewCluster(id, now.ToUnixTimeMilliseconds(), isPaused: true));
             Apply(new ResumeCluster(0));
             var open = new OpenSession(
                 new SessionId(1, 1), "default", [World.Queues[0]], Limits.SessionTtlMsMax, "restored");

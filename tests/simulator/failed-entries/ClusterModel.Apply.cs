@@ -127,7 +127,7 @@ internal sealed partial class ClusterModel
             AtMs = MsAt(entry.At),
             IsUnacknowledged = isUnacknowledged,
             IsOwnCommand = entry.IsOwn && _dropped != Condition.OwnCommand,
-        }.After(node.Failed);
+        }.MergeWith(node.Failed);
         node.End();
         Say($"{node.Name} fails on {entry.Index}{(isUnacknowledged ? ", which it proposed in this life" : "")}");
     }
@@ -217,7 +217,7 @@ internal sealed partial class ClusterModel
     private bool IsStandingStill(ModelNode node) =>
         node.IsStopped && node.State.Index + 1 == node.Failed!.Index
         && DecisionOf(node).Step == FailedEntryStep.StayReadOnly
-        && FactsOf(node).IsShared;
+        && FactsOf(node).IsSafeToRead;
 
     private static long MsAt(int step) => step * 5_000L;
 

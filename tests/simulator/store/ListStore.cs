@@ -65,7 +65,7 @@ internal sealed class ListStore : IJobStore
             DueIsDelay = jobs.DueIsDelay,
             Spec = new JobRecord { Spec = jobs.Spec }.Copy().Spec,
             Hashes = Own(jobs.Hashes),
-            Later = Own(jobs.Later),
+            DueOffsets = Own(jobs.DueOffsets),
             Lengths = Own(jobs.Lengths),
             Bodies = Own(jobs.Bodies),
         };

@@ -54,7 +54,7 @@ public sealed class ModuleLayeringTests
 
     /// <summary>The flags of <c>NodeStatus</c> and <c>DiskState</c> have no lock, so each has one writer.</summary>
     [Theory]
-    [InlineData("IsOutside", "Bootstrapper")]
+    [InlineData("IsWaitingToJoin", "Bootstrapper")]
     [InlineData("IsForming", "Bootstrapper")]
     [InlineData("IsWaitingForCopy", "Bootstrapper")]
     [InlineData("OldClusterMember", "Bootstrapper")]

@@ -42,8 +42,8 @@ internal static class LimitReference
             .. In(typeof(RequestDefaults), "PageSizeDefault", nameof(RequestDefaults.PageSizeMax))]),
         ("Queues and workers", InEngine(
             nameof(RateMax), nameof(RatePeriodMsMax), nameof(QueuesPerSession), nameof(LeasesPerSession),
-            nameof(SessionTtlMsDefault), nameof(SessionTtlMsMin), nameof(SessionTtlMsMax), nameof(HoldMsDefault),
-            nameof(HoldMsMin), nameof(HoldMsMax))),
+            nameof(SessionTtlMsDefault), nameof(SessionTtlMsMin), nameof(SessionTtlMsMax), nameof(PollTtlMsDefault),
+            nameof(PollTtlMsMin), nameof(PollTtlMsMax))),
         ("Schedules", [
             .. In(typeof(ScheduleRequests), nameof(ScheduleRequests.NameCharsMax)),
             .. In(
@@ -55,7 +55,7 @@ internal static class LimitReference
                 nameof(MissedMaxDefault), nameof(MissedMax), nameof(MisfireThresholdMsDefault),
                 nameof(MisfireThresholdMsMin), nameof(MisfireThresholdMsMax), nameof(LateMsMin), nameof(LateMsMax),
                 nameof(ChangesKeptMs), nameof(ChangesPerSchedule)),
-            .. In(typeof(OccurrenceHistory), nameof(OccurrenceHistory.LinesMax))]),
+            .. In(typeof(OccurrenceHistory), nameof(OccurrenceHistory.RecentMax))]),
         ("Calendars", InEngine(nameof(CalendarBytesMax), nameof(CalendarsPerNamespace), nameof(CalendarsMax))),
         ("Batches", InEngine(nameof(JobsPerBatch), nameof(BatchesPerNamespace), nameof(BatchesKeptPerNamespace))),
         ("Namespaces", InEngine(

@@ -17,15 +17,15 @@ public sealed class CheckpointTriggerTests
     [Fact]
     public void An_idle_cluster_truncates_its_log_once_a_day()
     {
-        _due.Begun();
+        _due.RecordStart();
         var minutes = 0;
         do
         {
             _time.Advance(TimeSpan.FromMinutes(1));
-            Assert.False(_due.Count(bytes: 100));
+            Assert.False(_due.RecordEntry(bytes: 100));
             minutes++;
         }
-        while (!_due.IsGoodMoment());
+        while (!_due.IsDueWhileIdle());
 
         Assert.Equal(24 * 60, minutes);
     }
@@ -35,10 +35,10 @@ public sealed class CheckpointTriggerTests
     [Fact]
     public void The_first_checkpoint_after_startup_ignores_the_minimum_interval()
     {
-        Assert.True(_due.Count(2 * Policy.LogBytes));
-        _due.Begun();
-        Assert.False(_due.Count(2 * Policy.LogBytes));
+        Assert.True(_due.RecordEntry(2 * Policy.LogBytes));
+        _due.RecordStart();
+        Assert.False(_due.RecordEntry(2 * Policy.LogBytes));
         _time.Advance(Policy.IntervalMin);
-        Assert.True(_due.Count(bytes: 100));
+        Assert.True(_due.RecordEntry(bytes: 100));
     }
 }

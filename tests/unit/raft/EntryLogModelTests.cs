@@ -186,7 +186,7 @@ public sealed class EntryLogModelTests
             Assert.True(_log.FilesEnd >= _filesEnd, $"Seed {seed}: the newest file seems to be missing.");
             var found = _states.FindLast(state => state.Matches(_log, _checkpoint));
             Assert.True(found is not null, $"Seed {seed}: after a power failure the log is as it never was.");
-            _log.Secure();
+            _log.SyncRecovered();
             _states.Clear();
             _states.Add(found);
             if (_checkpoint > 0 && _checkpoint <= found.Last)
@@ -198,7 +198,7 @@ public sealed class EntryLogModelTests
         private void Open()
         {
             _log = new EntryLog(_directory, FileBytes);
-            _log.FileBegun += end =>
+            _log.FileCreated += end =>
             {
                 _directory.Step();
                 _filesEnd = end;

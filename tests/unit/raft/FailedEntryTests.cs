@@ -68,7 +68,7 @@ public sealed class FailedEntryTests : IDisposable
     {
         var second = Entry with { IsUnacknowledged = false, Build = "0.2.0" };
 
-        Assert.Equal(Entry with { Failures = 2, Build = "0.2.0" }, second.After(Entry));
-        Assert.Equal(second, second.After(Entry with { Term = 2 }));
+        Assert.Equal(Entry with { Failures = 2, Build = "0.2.0" }, second.MergeWith(Entry));
+        Assert.Equal(second, second.MergeWith(Entry with { Term = 2 }));
     }
 }

@@ -258,7 +258,7 @@ public sealed class ReplicationModelTests
         {
             Log.Flush();
             _answered.Add(Address);
-            Progress.Note(Address, Term, Log.FlushedIndex, sentAt: 0);
+            Progress.Record(Address, Term, Log.FlushedIndex, sentAt: 0);
         }
 
         public void Note(Node follower, long? stored)
@@ -271,7 +271,7 @@ public sealed class ReplicationModelTests
 
             _next[follower] = stored.Value + 1;
             _answered.Add(follower.Address);
-            Progress.Note(follower.Address, Term, stored.Value, sentAt: 0);
+            Progress.Record(follower.Address, Term, stored.Value, sentAt: 0);
         }
 
         /// <summary>
@@ -311,7 +311,7 @@ public sealed class ReplicationModelTests
         private void Start()
         {
             Log = new EntryLog(_directory, fileBytes: 2048);
-            Log.Secure();
+            Log.SyncRecovered();
             IsLeader = false;
         }
     }

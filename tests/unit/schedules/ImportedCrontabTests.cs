@@ -125,7 +125,7 @@ public sealed class ImportedCrontabTests : IDisposable
     // Plans the next runs as the leader would.
     private void Plan()
     {
-        while (_engine.Planning.NeededOccurrences(100) is { Count: > 0 } needed)
+        while (_engine.Planning.ListUnplanned(100) is { Count: > 0 } needed)
         {
             Apply(_engine.Clock.NowMs, new PlanOccurrences([.. needed.Select(Step)]));
         }

@@ -288,7 +288,7 @@ public sealed class NamedCalendarTests : IDisposable
         Assert.Equal(Schedules, Unplanned().Count);
         Assert.All(Unplanned(), needed => Assert.Empty(cluster.Engine.Schedules.Find(needed.Schedule)!.RecentRuns));
 
-        IReadOnlyList<PlanningRequest> Unplanned() => cluster.Engine.Planning.NeededOccurrences(int.MaxValue);
+        IReadOnlyList<PlanningRequest> Unplanned() => cluster.Engine.Planning.ListUnplanned(int.MaxValue);
     }
 
     private static bool IsHoliday(DateTime day) => Holidays.Any(range =>
@@ -383,7 +383,7 @@ public sealed class NamedCalendarTests : IDisposable
     // Plans like the leader.
     private void Plan()
     {
-        while (_engine.Engine.Planning.NeededOccurrences(1) is [var needed])
+        while (_engine.Engine.Planning.ListUnplanned(1) is [var needed])
         {
             var rules = Schedule.Spec.Rules;
             var times = _calendar.Read(Schedule.Spec.Definition, holidays: needed.Calendar);

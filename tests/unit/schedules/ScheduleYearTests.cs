@@ -128,7 +128,7 @@ public sealed class ScheduleYearTests(ITestOutputHelper output)
 
         public void Refill()
         {
-            while (engine.Planning.NeededOccurrences(TogetherMax) is { Count: > 0 } needed)
+            while (engine.Planning.ListUnplanned(TogetherMax) is { Count: > 0 } needed)
             {
                 Apply(engine, engine.Clock.NowMs, new PlanOccurrences([.. needed.Select(Step)]));
             }

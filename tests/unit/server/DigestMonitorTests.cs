@@ -15,10 +15,10 @@ public sealed class DigestMonitorTests
     {
         var marks = new DigestHistory();
         marks.Begin(0);
-        marks.Pass(1, () => 10);
-        marks.Pass(Interval, () => 11);
-        marks.Pass(Interval + 1, () => 12);
-        marks.Pass((3 * Interval) + 5, () => 13);
+        marks.RecordUpTo(1, () => 10);
+        marks.RecordUpTo(Interval, () => 11);
+        marks.RecordUpTo(Interval + 1, () => 12);
+        marks.RecordUpTo((3 * Interval) + 5, () => 13);
 
         var (first, digests) = marks.Newest;
 
@@ -33,7 +33,7 @@ public sealed class DigestMonitorTests
         marks.Begin((5 * Interval) + 1);
         for (var i = 6; i < 40; i++)
         {
-            marks.Pass((i * Interval) + 1, () => (ulong)i);
+            marks.RecordUpTo((i * Interval) + 1, () => (ulong)i);
         }
 
         var (first, digests) = marks.Newest;
@@ -45,7 +45,7 @@ public sealed class DigestMonitorTests
     [Theory]
     [InlineData(7, 7, nameof(DigestComparison.Equal))]
     [InlineData(7, 8, nameof(DigestComparison.Equal))]
-    [InlineData(8, 8, nameof(DigestComparison.Alone))]
+    [InlineData(8, 8, nameof(DigestComparison.Outvoted))]
     [InlineData(8, 9, nameof(DigestComparison.Disputed))]
     public void Among_three_nodes_the_one_with_a_different_state_is_wrong(ulong second, ulong third, string expected)
     {

@@ -67,8 +67,8 @@ public sealed class QueueRuleTests
         var job = RunPolicy.Unset with { RunTimeoutMs = PolicyMapper.RunTimeoutOf(noLimit) };
 
         Assert.Null(PolicyValidator.RunTimeout("run_timeout", noLimit));
-        Assert.Equal(Days(1), PolicyMapper.ToRunTimeout(RunPolicy.Unset.Within(queue).RunTimeoutMs));
-        Assert.Equal(noLimit, PolicyMapper.ToRunTimeout(job.Within(queue).RunTimeoutMs));
+        Assert.Equal(Days(1), PolicyMapper.ToRunTimeout(RunPolicy.Unset.WithDefaults(queue).RunTimeoutMs));
+        Assert.Equal(noLimit, PolicyMapper.ToRunTimeout(job.WithDefaults(queue).RunTimeoutMs));
     }
 
     private static Duration Days(int days) => Duration.FromTimeSpan(TimeSpan.FromDays(days));

@@ -13,8 +13,8 @@ internal static class AlertLayouts
 {
     public static void Write(IBufferWriter<byte> output, ChangeAlerts command)
     {
-        output.WriteVarint32(command.Found.Length);
-        foreach (var alert in command.Found)
+        output.WriteVarint32(command.Firing.Length);
+        foreach (var alert in command.Firing)
         {
             Write(output, alert.Key);
             output.WriteVarint64(alert.SinceMs);
@@ -23,8 +23,8 @@ internal static class AlertLayouts
             output.WriteString(alert.Cause);
         }
 
-        output.WriteVarint32(command.Over.Length);
-        foreach (var key in command.Over)
+        output.WriteVarint32(command.Resolved.Length);
+        foreach (var key in command.Resolved)
         {
             Write(output, key);
         }

@@ -10,14 +10,14 @@ public static class OutcomePageLayout
     private const int FixedBytes = RecordChecksum.Bytes + 1 + 8;
     private const int EndBytes = 16;
 
-    public static int LengthMax(in OutcomePage page) => FixedBytes + (page.Ends!.Length * EndBytes);
+    public static int LengthMax(in OutcomePage page) => FixedBytes + (page.Outcomes!.Length * EndBytes);
 
     /// <summary>Writes a record and returns its length.</summary>
     public static int Write(in OutcomePage page, Span<byte> value)
     {
         var writer = new RecordWriter(value, Version);
         writer.Int64(page.EndedMs);
-        foreach (var (high, low) in page.Ends!)
+        foreach (var (high, low) in page.Outcomes!)
         {
             writer.UInt64(high);
             writer.UInt64(low);

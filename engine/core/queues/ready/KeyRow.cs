@@ -12,13 +12,13 @@ internal struct KeyRow : IRow
     public long Leased;
 
     /// <summary>When to recheck the key's rate limit; 0 if no check is scheduled.</summary>
-    public long WakesMs;
+    public long WakeAtMs;
 
-    public RateLimiter Gate;
+    public RateLimiter Limiter;
     public uint Queue;
 
     /// <summary>The head of the key's linked list of subqueues; -1 for none.</summary>
-    public int FirstLine;
+    public int FirstSubqueue;
 
     /// <summary>
     /// True if the key has reached its concurrency or rate limit, in which case its subqueues are excluded from the
@@ -29,13 +29,13 @@ internal struct KeyRow : IRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Number);
-        fields.Pass(ref Ready);
-        fields.Pass(ref Leased);
-        fields.Pass(ref WakesMs);
-        fields.Pass(ref Gate.FullAt);
-        fields.Pass(ref Queue);
-        fields.Pass(ref FirstLine);
-        fields.Pass(ref IsThrottled);
+        fields.Serialize(ref Number);
+        fields.Serialize(ref Ready);
+        fields.Serialize(ref Leased);
+        fields.Serialize(ref WakeAtMs);
+        fields.Serialize(ref Limiter.FullAt);
+        fields.Serialize(ref Queue);
+        fields.Serialize(ref FirstSubqueue);
+        fields.Serialize(ref IsThrottled);
     }
 }

@@ -56,13 +56,13 @@ internal struct OrderedKeyRow : IListRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Number);
-        fields.Pass(ref Head);
-        fields.Pass(ref FollowUp);
-        fields.Pass(ref NextFollowUp);
-        fields.Pass(ref Behind);
-        fields.Pass(ref Queue);
-        fields.Pass(ref HasStarted);
-        fields.Pass(ref IsBlocked);
+        fields.Serialize(ref Number);
+        fields.Serialize(ref Head);
+        fields.Serialize(ref FollowUp);
+        fields.Serialize(ref NextFollowUp);
+        fields.Serialize(ref Behind);
+        fields.Serialize(ref Queue);
+        fields.Serialize(ref HasStarted);
+        fields.Serialize(ref IsBlocked);
     }
 }

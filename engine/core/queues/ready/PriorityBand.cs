@@ -17,92 +17,92 @@ internal struct PriorityBand
     public int Plain;
 
     /// <summary>The subqueue being served; -1 if all are empty.</summary>
-    public int InTurn;
+    public int Current;
 
     /// <summary>The number of runs taken from the current subqueue during its round-robin turn.</summary>
-    public int Given;
+    public int TakenInTurn;
 
-    public PriorityBand(PagedTable<SubqueueRow> lines, int priority)
+    public PriorityBand(PagedTable<SubqueueRow> subqueues, int priority)
     {
-        Returned = SubqueueRow.AddTo(lines, key: -1, priority);
-        Plain = SubqueueRow.AddTo(lines, key: -1, priority);
-        InTurn = -1;
-        Invariant.Holds(IsMade);
+        Returned = SubqueueRow.AddTo(subqueues, key: -1, priority);
+        Plain = SubqueueRow.AddTo(subqueues, key: -1, priority);
+        Current = -1;
+        Invariant.Holds(IsCreated);
     }
 
     /// <summary>
     /// Whether the Returned and Plain subqueues exist. They are created for the band's first run. Plain is allocated
     /// second, so slot 0 can only mean "not created".
     /// </summary>
-    public readonly bool IsMade => Plain > 0;
+    public readonly bool IsCreated => Plain > 0;
 
     /// <summary>Appends a subqueue to the round-robin ring, unless it is already in the ring.</summary>
-    public void Join(PagedTable<SubqueueRow> lines, int line)
+    public void Join(PagedTable<SubqueueRow> subqueues, int subqueue)
     {
-        if (lines[line].IsInRing)
+        if (subqueues[subqueue].IsInRing)
         {
             return;
         }
 
-        if (InTurn < 0)
+        if (Current < 0)
         {
-            (InTurn, Given) = (line, 0);
-            lines[line].Before = lines[line].After = line;
+            (Current, TakenInTurn) = (subqueue, 0);
+            subqueues[subqueue].Previous = subqueues[subqueue].Next = subqueue;
             return;
         }
 
-        var last = lines[InTurn].Before;
-        lines[line].Before = last;
-        lines[line].After = InTurn;
-        lines[last].After = line;
-        lines[InTurn].Before = line;
+        var last = subqueues[Current].Previous;
+        subqueues[subqueue].Previous = last;
+        subqueues[subqueue].Next = Current;
+        subqueues[last].Next = subqueue;
+        subqueues[Current].Previous = subqueue;
     }
 
-    public void Leave(PagedTable<SubqueueRow> lines, int line)
+    public void Leave(PagedTable<SubqueueRow> subqueues, int subqueue)
     {
-        if (!lines[line].IsInRing)
+        if (!subqueues[subqueue].IsInRing)
         {
             return;
         }
 
-        var (before, after) = (lines[line].Before, lines[line].After);
-        lines[before].After = after;
-        lines[after].Before = before;
-        lines[line].Before = lines[line].After = -1;
-        if (line == InTurn)
+        var (before, after) = (subqueues[subqueue].Previous, subqueues[subqueue].Next);
+        subqueues[before].Next = after;
+        subqueues[after].Previous = before;
+        subqueues[subqueue].Previous = subqueues[subqueue].Next = -1;
+        if (subqueue == Current)
         {
-            (InTurn, Given) = (after == line ? -1 : after, 0);
+            (Current, TakenInTurn) = (after == subqueue ? -1 : after, 0);
         }
     }
 
     /// <summary>
     /// Counts a run taken from the current subqueue, and moves on to the next subqueue when the turn is used up.
     /// </summary>
-    public void Charge(PagedTable<SubqueueRow> lines, int runsPerTurn)
+    public void Charge(PagedTable<SubqueueRow> subqueues, int runsPerTurn)
     {
-        Invariant.Holds(InTurn >= 0);
-        Given++;
-        if (Given >= runsPerTurn)
+        Invariant.Holds(Current >= 0);
+        TakenInTurn++;
+        if (TakenInTurn >= runsPerTurn)
         {
-            (InTurn, Given) = (lines[InTurn].After, 0);
+            (Current, TakenInTurn) = (subqueues[Current].Next, 0);
         }
     }
 
     /// <summary>Frees all tickets. Call only when the queue has no ready runs.</summary>
-    public void Clear(PagedTable<SubqueueRow> lines, ChunkPool pool)
+    public void Clear(PagedTable<SubqueueRow> subqueues, ChunkPool pool)
     {
-        lines[Returned].Tickets.Clear(pool);
-        lines[Plain].Tickets.Clear(pool);
-        Leave(lines, Plain);
+        subqueues[Returned].Tickets.Clear(pool);
+        subqueues[Plain].Tickets.Clear(pool);
+        Leave(subqueues, Plain);
     }
 
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Returned);
-        fields.Pass(ref Plain);
-        fields.Pass(ref InTurn);
-        fields.Pass(ref Given);
+        fields.Serialize(ref Returned);
+        fields.Serialize(ref Plain);
+        fields.Serialize(ref Current);
+        fields.Serialize(ref TakenInTurn);
     }
 }
 

@@ -8,24 +8,24 @@ namespace Sched.Engine;
 /// </summary>
 internal struct RateLimiter
 {
-    private const int PartBits = 20;
+    private const int FractionBits = 20;
 
     // A throttled limiter waits until it can grant 10 ms worth of leases at a time. Otherwise, at high rates, each
     // lease would need its own log entry.
-    private const long OpensAfterMs = 10;
+    private const long BatchWindowMs = 10;
 
     /// <summary>When the full burst is available again, in units of 2⁻²⁰ ms.</summary>
     public long FullAt;
 
     /// <summary>Whether this many leases are allowed now.</summary>
     public readonly bool Allows(in Rate rate, long nowMs, int count = 1) =>
-        !rate.IsSet || Math.Max(0, FullAt - (nowMs << PartBits)) <= (rate.Burst - count) * CostOf(in rate);
+        !rate.IsSet || Math.Max(0, FullAt - (nowMs << FractionBits)) <= (rate.Burst - count) * CostOf(in rate);
 
     public void Charge(in Rate rate, long nowMs, int count = 1)
     {
         if (rate.IsSet)
         {
-            FullAt = Math.Max(FullAt, nowMs << PartBits) + (count * CostOf(in rate));
+            FullAt = Math.Max(FullAt, nowMs << FractionBits) + (count * CostOf(in rate));
         }
     }
 
@@ -33,22 +33,22 @@ internal struct RateLimiter
     /// Changes the rate. Capacity that was already consumed stays consumed, up to one full burst at the new rate.
     /// </summary>
     public void Change(in Rate rate, long nowMs) => FullAt = rate.IsSet
-        ? Math.Min(FullAt, (nowMs << PartBits) + (rate.Burst * CostOf(in rate)))
+        ? Math.Min(FullAt, (nowMs << FractionBits) + (rate.Burst * CostOf(in rate)))
         : 0;
 
     /// <summary>When a throttled queue or key should be checked again.</summary>
-    public readonly long OpensMs(in Rate rate)
+    public readonly long NextAllowedMs(in Rate rate)
     {
         var cost = CostOf(in rate);
-        var together = Math.Clamp((OpensAfterMs << PartBits) / cost, 1, rate.Burst);
-        return CeilingMs(FullAt - ((rate.Burst - together) * cost));
+        var batchSize = Math.Clamp((BatchWindowMs << FractionBits) / cost, 1, rate.Burst);
+        return CeilingMs(FullAt - ((rate.Burst - batchSize) * cost));
     }
 
     /// <summary>The time at which the bucket is full again. The limiter can then be discarded.</summary>
     public readonly long FullMs => CeilingMs(FullAt);
 
-    private static long CostOf(in Rate rate) => ((rate.PeriodMs << PartBits) + rate.Count - 1) / rate.Count;
+    private static long CostOf(in Rate rate) => ((rate.PeriodMs << FractionBits) + rate.Count - 1) / rate.Count;
 
     private static long CeilingMs(long parts) =>
-        Math.Min((Math.Max(0, parts) + (1L << PartBits) - 1) >> PartBits, Ticket.DueMax);
+        Math.Min((Math.Max(0, parts) + (1L << FractionBits) - 1) >> FractionBits, Ticket.DueMax);
 }

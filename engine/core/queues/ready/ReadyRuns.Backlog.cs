@@ -7,7 +7,7 @@ internal sealed partial class ReadyRuns
 {
     // How many tickets of one subqueue to examine in the search for a key's oldest run. It is under a millisecond of
     // work, and covers the jobs that many workers release at once.
-    private const int TicketsPerKeyLook = 16_384;
+    private const int TicketsPerKeyScan = 16_384;
 
     /// <inheritdoc cref="QueueQueries.ListKeys"/>
     public int ListKeys(uint space, int from, int keysMax, List<KeyView> into)
@@ -26,7 +26,7 @@ internal sealed partial class ReadyRuns
     }
 
     public KeyView? FindKey(QueueState queue, ReadOnlySpan<byte> name) =>
-        queue.Look.Ready + queue.Look.Leased > 0
+        queue.ReadOnlyRow.Ready + queue.ReadOnlyRow.Leased > 0
         && TryFindKey(queue, JobIds.KeyNumberOf(entry.HashKey, queue.Number, name), out var key)
         && ReadyOf(in key) + key.Leased > 0
             ? ViewOf(queue, in key)
@@ -41,36 +41,39 @@ internal sealed partial class ReadyRuns
             return oldest;
         }
 
-        for (var line = key.FirstLine; line >= 0; line = _lines.Peek(line).NextOfKey)
+        for (var subqueue = key.FirstSubqueue; subqueue >= 0; subqueue = _subqueues.Peek(subqueue).NextOfKey)
         {
-            FindOlder(line, key.Number, ref oldest);
+            FindOlder(subqueue, key.Number, ref oldest);
         }
 
         FindOlder(PeekOrder(key.Number).Tickets, isShared: false, key.Number, ref oldest);
 
         // Released and skipped runs wait in subqueues that all keys share.
-        foreach (ref readonly var band in queue.Look.Bands[..])
+        foreach (ref readonly var band in queue.ReadOnlyRow.Bands[..])
         {
-            if (band.IsMade)
+            if (band.IsCreated)
             {
                 FindOlder(band.Returned, key.Number, ref oldest);
             }
         }
 
-        for (var line = queue.Look.FirstPassed; line > 0; line = _lines.Peek(line).NextOfKey)
+        for (var subqueue = queue.ReadOnlyRow.FirstSkipped;
+            subqueue > 0;
+            subqueue = _subqueues.Peek(subqueue).NextOfKey)
         {
-            FindOlder(line, key.Number, ref oldest);
+            FindOlder(subqueue, key.Number, ref oldest);
         }
 
         return oldest with { IsBeyondScan = oldest.Seq == 0 };
     }
 
-    private void FindOlder(int line, long number, ref KeyHead oldest) =>
-        FindOlder(_lines.Peek(line).Tickets, isShared: _lines.Peek(line).Key == NoKey, number, ref oldest);
+    private void FindOlder(int subqueue, long number, ref KeyHead oldest) =>
+        FindOlder(
+            _subqueues.Peek(subqueue).Tickets, isShared: _subqueues.Peek(subqueue).Key == NoKey, number, ref oldest);
 
     private void FindOlder(in ChunkList tickets, bool isShared, long number, ref KeyHead oldest)
     {
-        var looks = 0;
+        var scanned = 0;
         foreach (var ticket in tickets)
         {
             if (runs.IsReadyFor(in ticket) && KeyNumberOf(ticket.Seq) == number)
@@ -86,7 +89,7 @@ internal sealed partial class ReadyRuns
                 oldest = new KeyHead(ticket.Seq, ticket.Due, IsReady: false);
             }
 
-            if (++looks == TicketsPerKeyLook)
+            if (++scanned == TicketsPerKeyScan)
             {
                 return;
             }
@@ -96,7 +99,7 @@ internal sealed partial class ReadyRuns
     // The limits are evaluated here, because a key is marked as throttled only when a grant reaches it. That does not
     // happen while all workers are busy.
     private KeyView ViewOf(QueueState queue, in KeyRow key) =>
-        new(key.Queue, key.Number, ReadyOf(in key), key.Leased, HoldOf(queue.Limits.PerKey, in key).Kind);
+        new(key.Queue, key.Number, ReadyOf(in key), key.Leased, BlockerOf(queue.Limits.PerKey, in key).Kind);
 
     private long ReadyOf(in KeyRow key) => key.Ready + PeekOrder(key.Number).Behind;
 }

@@ -15,37 +15,39 @@ internal sealed partial class ReadyRuns
     /// </summary>
     public void Withdraw(QueueState queue, int key)
     {
-        for (var line = key == NoKey ? -1 : _keys[key].FirstLine; line >= 0; line = _lines[line].NextOfKey)
+        for (var subqueue = key == NoKey ? -1 : _keys[key].FirstSubqueue;
+            subqueue >= 0;
+            subqueue = _subqueues[subqueue].NextOfKey)
         {
-            CompactIfWasteful(line, _keys[key].Ready);
+            CompactIfWasteful(subqueue, _keys[key].Ready);
         }
 
-        foreach (ref readonly var band in queue.Look.Bands[..])
+        foreach (ref readonly var band in queue.ReadOnlyRow.Bands[..])
         {
-            if (band.IsMade)
+            if (band.IsCreated)
             {
-                CompactIfWasteful(band.Returned, queue.Look.Ready);
-                CompactIfWasteful(band.Plain, queue.Look.Ready);
+                CompactIfWasteful(band.Returned, queue.ReadOnlyRow.Ready);
+                CompactIfWasteful(band.Plain, queue.ReadOnlyRow.Ready);
             }
         }
 
         Leave(queue, key);
     }
 
-    private void CompactIfWasteful(int line, long readyMax)
+    private void CompactIfWasteful(int subqueue, long readyMax)
     {
-        if (_lines.Peek(line).Tickets.Count > (2 * readyMax) + StaleTicketsMin)
+        if (_subqueues.Peek(subqueue).Tickets.Count > (2 * readyMax) + StaleTicketsMin)
         {
-            Compact(line);
+            Compact(subqueue);
         }
     }
 
     // Removes a subqueue's stale and duplicate tickets. This does not count against the log entry's work budget,
     // because it can be called while the timing wheel is firing tickets and tracking that budget itself.
-    private void Compact(int line)
+    private void Compact(int subqueue)
     {
         using var duplicates = new DuplicateTickets();
-        ref var tickets = ref _lines[line].Tickets;
+        ref var tickets = ref _subqueues[subqueue].Tickets;
         for (var left = tickets.Count; left > 0; left--)
         {
             var ticket = tickets.RemoveFirst(pool);

@@ -5,7 +5,7 @@ internal sealed partial class ReadyRuns
 {
     // A sentinel that is never a queue ID. Adding it to _changedQueues requests another scan of the key table after the
     // current scan ends.
-    private const uint AnotherPass = 0;
+    private const uint RescanMarker = 0;
 
     private readonly SortedSet<uint> _changedQueues = [];
 
@@ -22,7 +22,7 @@ internal sealed partial class ReadyRuns
         }
         else if (_nextKey > 0)
         {
-            _changedQueues.Add(AnotherPass);
+            _changedQueues.Add(RescanMarker);
         }
 
         _changedQueues.Add(queue.Number);
@@ -46,13 +46,13 @@ internal sealed partial class ReadyRuns
             {
                 var queue = queues[_keys.Peek(key).Queue];
                 var wasGrantable = queue.Grantable > 0;
-                _keys[key].Gate.Change(queue.Limits.PerKey.Rate, entry.SteadyMs);
-                Check(queue, key);
-                NoteGrantable(queue, wasGrantable);
+                _keys[key].Limiter.Change(queue.Limits.PerKey.Rate, entry.SteadyMs);
+                RecheckKey(queue, key);
+                NotifyIfGrantable(queue, wasGrantable);
             }
         }
 
-        if (_changedQueues.Remove(AnotherPass))
+        if (_changedQueues.Remove(RescanMarker))
         {
             _nextKey = 0;
             return ApplyChangedLimits();

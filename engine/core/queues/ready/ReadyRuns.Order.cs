@@ -16,7 +16,7 @@ internal sealed partial class ReadyRuns
 
     /// <summary>Whether a ready run waits in the list of its key.</summary>
     public bool IsBehindHead(in Ticket ticket) => _orders.Count > 0 && IsOrdered(in ticket)
-        && !(_heads.TryGet(ticket.Seq, out var slot) && MayGo(in _orders.Peek(slot), ticket.Seq));
+        && !(_heads.TryGet(ticket.Seq, out var slot) && MayStart(in _orders.Peek(slot), ticket.Seq));
 
     /// <summary>Whether a live run has a key in an ordered queue.</summary>
     public bool IsOrdered(in Ticket ticket) =>
@@ -29,7 +29,7 @@ internal sealed partial class ReadyRuns
             : 0;
 
     /// <summary>Puts a new follow-up before the run that blocks its key.</summary>
-    public void Pass(long followUp, long blocking)
+    public void Bypass(long followUp, long blocking)
     {
         var isKnown = TryFindHead(blocking, out var slot);
         Invariant.Holds(isKnown && _orders.Peek(slot).NextFollowUp == 0);
@@ -38,12 +38,12 @@ internal sealed partial class ReadyRuns
         _heads.Add(followUp, slot);
     }
 
-    /// <summary>Lets a run go that has waited for an older run with its unique key, if it is first in line.</summary>
-    public void LetGo(long seq)
+    /// <summary>Unblocks a run that has waited for an older run with its unique key, if it is first in line.</summary>
+    public void Unblock(long seq)
     {
         if (_heads.TryGet(seq, out var slot) && _orders.Peek(slot).First == seq)
         {
-            LetFirstGo(ref _orders[slot]);
+            UnblockFirst(ref _orders[slot]);
         }
     }
 
@@ -61,7 +61,7 @@ internal sealed partial class ReadyRuns
         && queues[_orders.Peek(slot).Queue].Ordering == KeyOrdering.Block;
 
     /// <summary>Records that a run was leased, or that a finished run was requeued.</summary>
-    public void NoteStart(long seq)
+    public void RecordStart(long seq)
     {
         if (TryFindHead(seq, out var slot))
         {
@@ -71,7 +71,7 @@ internal sealed partial class ReadyRuns
     }
 
     /// <summary>Records a run's outcome, which either blocks its key or lets the next run go.</summary>
-    public void NoteEnd(long seq, RunState state)
+    public void RecordOutcome(long seq, RunState state)
     {
         if (WouldBlock(seq, state) && TryFindHead(seq, out var slot))
         {
@@ -79,7 +79,7 @@ internal sealed partial class ReadyRuns
         }
         else
         {
-            GiveUpPlace(seq, isForced: true);
+            ReleaseHead(seq, isForced: true);
         }
     }
 
@@ -89,7 +89,7 @@ internal sealed partial class ReadyRuns
     /// </summary>
     /// <param name="seq">The run.</param>
     /// <param name="isForced">Whether a follow-up, or a head that was leased, gives up its place, too.</param>
-    public void GiveUpPlace(long seq, bool isForced)
+    public void ReleaseHead(long seq, bool isForced)
     {
         if (_orders.Count == 0 || !_heads.TryGet(seq, out var slot)
             || (!isForced && (_orders.Peek(slot).Head != seq || _orders.Peek(slot).HasStarted)))
@@ -130,7 +130,7 @@ internal sealed partial class ReadyRuns
 
         if (wasFirst)
         {
-            LetFirstGo(ref order);
+            UnblockFirst(ref order);
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed partial class ReadyRuns
     }
 
     /// <summary>Removes the tickets of all runs that wait behind a head. Counters are unchanged.</summary>
-    public void TakeOutOrdered(TicketList into)
+    public void DrainOrdered(TicketList into)
     {
         for (var slot = _orders.Next(0); slot >= 0; slot = _orders.Next(slot + 1))
         {
@@ -168,12 +168,12 @@ internal sealed partial class ReadyRuns
         }
     }
 
-    private bool MayGo(in OrderedKeyRow order, long seq) => order.First == seq && !runs.Successions.MustWait(seq);
+    private bool MayStart(in OrderedKeyRow order, long seq) => order.First == seq && !runs.KeyTakeovers.MustWait(seq);
 
     // Moves the first run from the key's list to its subqueue, if it is ready.
-    private void LetFirstGo(ref OrderedKeyRow order)
+    private void UnblockFirst(ref OrderedKeyRow order)
     {
-        if (order.Behind > 0 && runs.Live[order.First] && MayGo(in order, order.First)
+        if (order.Behind > 0 && runs.Live[order.First] && MayStart(in order, order.First)
             && TakeFirstTicket(ref order) is { } ticket)
         {
             CountBehind(queues[order.Queue], ref order, -1);
@@ -215,7 +215,7 @@ internal sealed partial class ReadyRuns
         order.Tickets.Clear(pool);
         _orderSlots.Remove(order.Number);
         _orders.Remove(slot);
-        ForgetIfIdle(queue, key);
+        RemoveIfIdle(queue, key);
     }
 
     // Adds a ready run to its key's line. Returns true if it must wait in the key's list.
@@ -229,7 +229,7 @@ internal sealed partial class ReadyRuns
             IndexOrder(slot);
         }
 
-        if (MayGo(in _orders.Peek(slot), ticket.Seq))
+        if (MayStart(in _orders.Peek(slot), ticket.Seq))
         {
             return false;
         }

@@ -9,7 +9,7 @@ internal sealed partial class ReadyRuns
     private const int TurnsAhead = 4;
 
     // The maximum number of entries to scan in a subqueue when skipping stale ones.
-    private const int TicketsPerLook = 64;
+    private const int TicketsPerScan = 64;
 
     /// <summary>
     /// Lists a queue's first ready runs, roughly in lease order, as many as fit in <paramref name="seqs"/> and
@@ -19,17 +19,19 @@ internal sealed partial class ReadyRuns
     public int FirstRuns(QueueState queue, Span<long> seqs, long bytes)
     {
         var window = new RunWindow(seqs, bytes);
-        for (var line = queue.Look.FirstPassed; line > 0; line = _lines.Peek(line).NextOfKey)
+        for (var subqueue = queue.ReadOnlyRow.FirstSkipped;
+            subqueue > 0;
+            subqueue = _subqueues.Peek(subqueue).NextOfKey)
         {
-            _lines.Peek(line).Tickets.AddFirst(runs.Live, ref window);
+            _subqueues.Peek(subqueue).Tickets.AddFirst(runs.Live, ref window);
         }
 
         for (var priority = 0; priority < Limits.Priorities && !window.IsFull; priority++)
         {
-            ref readonly var band = ref queue.Look.Bands[priority];
-            if (band.IsMade)
+            ref readonly var band = ref queue.ReadOnlyRow.Bands[priority];
+            if (band.IsCreated)
             {
-                _lines.Peek(band.Returned).Tickets.AddFirst(runs.Live, ref window);
+                _subqueues.Peek(band.Returned).Tickets.AddFirst(runs.Live, ref window);
                 AddFirst(in band, TurnsAhead * queue.RunsPerTurn, ref window);
             }
         }
@@ -41,26 +43,28 @@ internal sealed partial class ReadyRuns
     public long OldestReadyMs(QueueState queue)
     {
         var oldestMs = long.MaxValue;
-        for (var priority = 0; priority < Limits.Priorities && queue.Look.Ready > 0; priority++)
+        for (var priority = 0; priority < Limits.Priorities && queue.ReadOnlyRow.Ready > 0; priority++)
         {
-            ref readonly var band = ref queue.Look.Bands[priority];
-            if (!band.IsMade)
+            ref readonly var band = ref queue.ReadOnlyRow.Bands[priority];
+            if (!band.IsCreated)
             {
                 continue;
             }
 
             oldestMs = Math.Min(oldestMs, FirstReadyMs(band.Returned));
-            var line = band.InTurn;
-            for (var i = 0; i < LinesPerLook && line >= 0; i++)
+            var subqueue = band.Current;
+            for (var i = 0; i < SubqueuesPerScan && subqueue >= 0; i++)
             {
-                oldestMs = Math.Min(oldestMs, FirstReadyMs(line));
-                line = _lines.Peek(line).After == band.InTurn ? -1 : _lines.Peek(line).After;
+                oldestMs = Math.Min(oldestMs, FirstReadyMs(subqueue));
+                subqueue = _subqueues.Peek(subqueue).Next == band.Current ? -1 : _subqueues.Peek(subqueue).Next;
             }
         }
 
-        for (var line = queue.Look.FirstPassed; line > 0; line = _lines.Peek(line).NextOfKey)
+        for (var subqueue = queue.ReadOnlyRow.FirstSkipped;
+            subqueue > 0;
+            subqueue = _subqueues.Peek(subqueue).NextOfKey)
         {
-            oldestMs = Math.Min(oldestMs, FirstReadyMs(line));
+            oldestMs = Math.Min(oldestMs, FirstReadyMs(subqueue));
         }
 
         return oldestMs == long.MaxValue ? 0 : oldestMs;
@@ -69,7 +73,7 @@ internal sealed partial class ReadyRuns
     /// <summary>Adds the tickets of the wanted queues to a scan, including those that are throttled.</summary>
     public void AddTo(TicketScan scan, Func<uint, bool> isWanted)
     {
-        AddTo(scan, _lines, isWanted);
+        AddTo(scan, _subqueues, isWanted);
         AddTo(scan, _orders, isWanted);
     }
 
@@ -91,12 +95,12 @@ internal sealed partial class ReadyRuns
         }
     }
 
-    private long FirstReadyMs(int line)
+    private long FirstReadyMs(int subqueue)
     {
-        var looks = 0;
-        foreach (var ticket in _lines.Peek(line).Tickets)
+        var scanned = 0;
+        foreach (var ticket in _subqueues.Peek(subqueue).Tickets)
         {
-            if (runs.IsReadyFor(in ticket) || ++looks == TicketsPerLook)
+            if (runs.IsReadyFor(in ticket) || ++scanned == TicketsPerScan)
             {
                 return ticket.Due;
             }
@@ -124,13 +128,13 @@ internal sealed partial class ReadyRuns
 
     private void AddFirst(in PriorityBand band, int runsMax, ref RunWindow window)
     {
-        var line = band.InTurn;
-        while (line >= 0 && !window.IsFull)
+        var subqueue = band.Current;
+        while (subqueue >= 0 && !window.IsFull)
         {
-            ref readonly var row = ref _lines.Peek(line);
-            var isAlone = row.After == line;
+            ref readonly var row = ref _subqueues.Peek(subqueue);
+            var isAlone = row.Next == subqueue;
             row.Tickets.AddFirst(runs.Live, ref window, isAlone ? int.MaxValue : runsMax);
-            line = row.After == band.InTurn ? -1 : row.After;
+            subqueue = row.Next == band.Current ? -1 : row.Next;
         }
     }
 }

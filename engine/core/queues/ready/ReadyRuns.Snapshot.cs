@@ -6,12 +6,15 @@ internal sealed partial class ReadyRuns : ISnapshotPart
     /// <summary>Queues must be read first: the timers of throttled queues are derived from their rows.</summary>
     public void SerializeFields(ref SnapshotFields fields)
     {
-        fields.Pass(_keys, RestoreKey);
-        _nextKey = fields.Pass(_nextKey);
-        fields.PassMany(
-            _changedQueues, 0U, static (ref fields, queue) => fields.Pass(queue), queue => _changedQueues.Add(queue));
-        fields.Pass(_lines, pool);
-        fields.Pass(_orders, pool, IndexOrder);
+        fields.Serialize(_keys, RestoreKey);
+        _nextKey = fields.Serialize(_nextKey);
+        fields.SerializeLargeList(
+            _changedQueues,
+            0U,
+            static (ref fields, queue) => fields.Serialize(queue),
+            queue => _changedQueues.Add(queue));
+        fields.Serialize(_subqueues, pool);
+        fields.Serialize(_orders, pool, IndexOrder);
         if (fields.IsReading)
         {
             RestoreWakes();
@@ -22,9 +25,9 @@ internal sealed partial class ReadyRuns : ISnapshotPart
     {
         ref readonly var key = ref _keys.Peek(slot);
         _keySlots.Add(key.Number, slot);
-        if (key.WakesMs > 0)
+        if (key.WakeAtMs > 0)
         {
-            _wakes.Add((key.WakesMs, key.Queue, key.Number));
+            _wakes.Add((key.WakeAtMs, key.Queue, key.Number));
         }
     }
 

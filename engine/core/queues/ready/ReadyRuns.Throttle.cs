@@ -23,20 +23,20 @@ internal sealed partial class ReadyRuns : ITimedPart
     public void Charge(QueueState queue, int key)
     {
         queue.Count(RunState.Leased, 1);
-        queue.Gate.Charge(queue.Limits.All.Rate, entry.SteadyMs);
+        queue.Limiter.Charge(queue.Limits.All.Rate, entry.SteadyMs);
         ThrottleByRate(queue);
         if (key != NoKey)
         {
             ref var row = ref _keys[key];
             row.Leased++;
-            row.Gate.Charge(queue.Limits.PerKey.Rate, entry.SteadyMs);
+            row.Limiter.Charge(queue.Limits.PerKey.Rate, entry.SteadyMs);
         }
     }
 
     /// <summary>
     /// Frees the concurrency slots of ended leases, which may unblock other runs with the same key or queue.
     /// </summary>
-    public void Discharge(QueueState queue, int key, int leases = 1)
+    public void ReleaseConcurrency(QueueState queue, int key, int leases = 1)
     {
         var wasGrantable = queue.Grantable > 0;
         queue.Count(RunState.Leased, -leases);
@@ -44,10 +44,10 @@ internal sealed partial class ReadyRuns : ITimedPart
         {
             _keys[key].Leased--;
             Invariant.Holds(_keys[key].Leased >= 0);
-            Check(queue, key);
+            RecheckKey(queue, key);
         }
 
-        NoteGrantable(queue, wasGrantable);
+        NotifyIfGrantable(queue, wasGrantable);
     }
 
     public void SetLimits(QueueState queue, in QueueLimits limits)
@@ -66,9 +66,9 @@ internal sealed partial class ReadyRuns : ITimedPart
         _wakes.Remove((queue.ThrottledUntilMs, queue.Number, 0));
         queue.ThrottledUntilMs = 0;
         queue.Limits = limits;
-        queue.Gate.Change(limits.All.Rate, entry.SteadyMs);
+        queue.Limiter.Change(limits.All.Rate, entry.SteadyMs);
         ThrottleByRate(queue);
-        NoteGrantable(queue, wasGrantable);
+        NotifyIfGrantable(queue, wasGrantable);
     }
 
     /// <summary>
@@ -89,7 +89,7 @@ internal sealed partial class ReadyRuns : ITimedPart
             var queue = queues[wake.Queue];
             var wasGrantable = queue.Grantable > 0;
             Wake(queue, wake.Key);
-            NoteGrantable(queue, wasGrantable);
+            NotifyIfGrantable(queue, wasGrantable);
         }
 
         return true;
@@ -97,9 +97,9 @@ internal sealed partial class ReadyRuns : ITimedPart
 
     private void ThrottleByRate(QueueState queue)
     {
-        if (queue.ThrottledUntilMs == 0 && !queue.Gate.Allows(queue.Limits.All.Rate, entry.SteadyMs))
+        if (queue.ThrottledUntilMs == 0 && !queue.Limiter.Allows(queue.Limits.All.Rate, entry.SteadyMs))
         {
-            queue.ThrottledUntilMs = queue.Gate.OpensMs(queue.Limits.All.Rate);
+            queue.ThrottledUntilMs = queue.Limiter.NextAllowedMs(queue.Limits.All.Rate);
             _wakes.Add((queue.ThrottledUntilMs, queue.Number, 0));
         }
     }
@@ -121,7 +121,7 @@ internal sealed partial class ReadyRuns : ITimedPart
     }
 
     private bool IsWithinLimits(QueueState queue, in KeyRow key) =>
-        queue.Limits.PerKey.HasCapacityFor(key.Leased) && key.Gate.Allows(queue.Limits.PerKey.Rate, entry.SteadyMs);
+        queue.Limits.PerKey.HasCapacityFor(key.Leased) && key.Limiter.Allows(queue.Limits.PerKey.Rate, entry.SteadyMs);
 
     private void Throttle(QueueState queue, int key)
     {
@@ -129,27 +129,27 @@ internal sealed partial class ReadyRuns : ITimedPart
         Invariant.Holds(!row.IsThrottled);
         row.IsThrottled = true;
         queue.Throttled += row.Ready;
-        for (var line = row.FirstLine; line >= 0; line = _lines[line].NextOfKey)
+        for (var subqueue = row.FirstSubqueue; subqueue >= 0; subqueue = _subqueues[subqueue].NextOfKey)
         {
-            queue.BandOf(_lines[line].Priority, _lines).Leave(_lines, line);
+            queue.BandOf(_subqueues[subqueue].Priority, _subqueues).Leave(_subqueues, subqueue);
         }
 
         WakeByRate(queue, ref row);
     }
 
     /// <summary>Rechecks a key after a change that may unthrottle it or make it idle.</summary>
-    private void Check(QueueState queue, int key)
+    private void RecheckKey(QueueState queue, int key)
     {
         ref var row = ref _keys[key];
         if (row.IsThrottled && IsWithinLimits(queue, in row))
         {
             row.IsThrottled = false;
             queue.Throttled -= row.Ready;
-            for (var line = row.FirstLine; line >= 0; line = _lines[line].NextOfKey)
+            for (var subqueue = row.FirstSubqueue; subqueue >= 0; subqueue = _subqueues[subqueue].NextOfKey)
             {
-                if (_lines[line].Tickets.Count > 0)
+                if (_subqueues[subqueue].Tickets.Count > 0)
                 {
-                    queue.BandOf(_lines[line].Priority, _lines).Join(_lines, line);
+                    queue.BandOf(_subqueues[subqueue].Priority, _subqueues).Join(_subqueues, subqueue);
                 }
             }
         }
@@ -158,7 +158,7 @@ internal sealed partial class ReadyRuns : ITimedPart
             WakeByRate(queue, ref row);
         }
 
-        ForgetIfIdle(queue, key);
+        RemoveIfIdle(queue, key);
     }
 
     // Only rate limits need a timer: a key at its concurrency limit is checked when a lease ends.
@@ -166,16 +166,16 @@ internal sealed partial class ReadyRuns : ITimedPart
     {
         if (queue.Limits.PerKey.HasCapacityFor(key.Leased))
         {
-            WakeAt(ref key, key.Gate.OpensMs(queue.Limits.PerKey.Rate));
+            WakeAt(ref key, key.Limiter.NextAllowedMs(queue.Limits.PerKey.Rate));
         }
     }
 
     private void WakeAt(ref KeyRow key, long atMs)
     {
-        if (key.WakesMs == 0 || key.WakesMs > atMs)
+        if (key.WakeAtMs == 0 || key.WakeAtMs > atMs)
         {
-            _wakes.Remove((key.WakesMs, key.Queue, key.Number));
-            key.WakesMs = atMs;
+            _wakes.Remove((key.WakeAtMs, key.Queue, key.Number));
+            key.WakeAtMs = atMs;
             _wakes.Add((atMs, key.Queue, key.Number));
         }
     }
@@ -191,15 +191,15 @@ internal sealed partial class ReadyRuns : ITimedPart
 
         var isKnown = _keySlots.TryGet(keyNumber, out var key);
         Invariant.Holds(isKnown);
-        _keys[key].WakesMs = 0;
-        Check(queue, key);
+        _keys[key].WakeAtMs = 0;
+        RecheckKey(queue, key);
     }
 
     /// <summary>
     /// Removes a key that has no runs. A rate-limited key is kept until its burst capacity has refilled, because
     /// otherwise a client could reset the limit by briefly going idle.
     /// </summary>
-    private void ForgetIfIdle(QueueState queue, int key)
+    private void RemoveIfIdle(QueueState queue, int key)
     {
         ref var row = ref _keys[key];
         if (row.Ready > 0)
@@ -207,13 +207,13 @@ internal sealed partial class ReadyRuns : ITimedPart
             return;
         }
 
-        while (row.FirstLine >= 0)
+        while (row.FirstSubqueue >= 0)
         {
-            var line = row.FirstLine;
-            row.FirstLine = _lines[line].NextOfKey;
-            queue.BandOf(_lines[line].Priority, _lines).Leave(_lines, line);
-            _lines[line].Tickets.Clear(pool);
-            _lines.Remove(line);
+            var subqueue = row.FirstSubqueue;
+            row.FirstSubqueue = _subqueues[subqueue].NextOfKey;
+            queue.BandOf(_subqueues[subqueue].Priority, _subqueues).Leave(_subqueues, subqueue);
+            _subqueues[subqueue].Tickets.Clear(pool);
+            _subqueues.Remove(subqueue);
         }
 
         if (row.Leased > 0 || PeekOrder(row.Number).First != 0)
@@ -221,13 +221,13 @@ internal sealed partial class ReadyRuns : ITimedPart
             return;
         }
 
-        if (queue.Limits.PerKey.Rate.IsSet && row.Gate.FullMs > entry.SteadyMs)
+        if (queue.Limits.PerKey.Rate.IsSet && row.Limiter.FullMs > entry.SteadyMs)
         {
-            WakeAt(ref row, row.Gate.FullMs);
+            WakeAt(ref row, row.Limiter.FullMs);
             return;
         }
 
-        _wakes.Remove((row.WakesMs, row.Queue, row.Number));
+        _wakes.Remove((row.WakeAtMs, row.Queue, row.Number));
         _keySlots.Remove(row.Number);
         _keys.Remove(key);
     }

@@ -12,20 +12,20 @@ internal sealed partial class ReadyRuns(
     public const int NoKey = -1;
 
     // With priority aging, each grant checks the heads of at most this many subqueues.
-    private const int LinesPerLook = 64;
+    private const int SubqueuesPerScan = 64;
 
     private readonly PagedTable<KeyRow> _keys = new();
 
     // Maps a hash of the queue and the key to the key's slot.
     private readonly SeqIndex _keySlots = new();
-    private readonly PagedTable<SubqueueRow> _lines = new();
+    private readonly PagedTable<SubqueueRow> _subqueues = new();
 
     public void Add(QueueState queue, in Ticket ticket, bool isReturned = false)
     {
         Invariant.Holds(ticket.Queue == queue.Number);
-        if (!ticket.IsPlain && runs.Successions.MustWait(ticket.Seq) && !IsOrdered(in ticket))
+        if (!ticket.IsPlain && runs.KeyTakeovers.MustWait(ticket.Seq) && !IsOrdered(in ticket))
         {
-            HoldBack(queue, in ticket);
+            Park(queue, in ticket);
             return;
         }
 
@@ -43,24 +43,24 @@ internal sealed partial class ReadyRuns(
             queue.Throttled += _keys[key].IsThrottled ? 1 : 0;
         }
 
-        ref var band = ref queue.BandOf(ticket.Priority, _lines);
+        ref var band = ref queue.BandOf(ticket.Priority, _subqueues);
         if (isReturned)
         {
-            _lines[band.Returned].Tickets.Append(pool, in ticket);
+            _subqueues[band.Returned].Tickets.Append(pool, in ticket);
         }
         else
         {
             Append(ref band, key, in ticket);
         }
 
-        NoteGrantable(queue, wasGrantable);
+        NotifyIfGrantable(queue, wasGrantable);
     }
 
     /// <summary>
     /// Whether a due run is waiting for an older run with the same unique key to finish. Such a run is parked in the
     /// timing wheel with the maximum due time, unless it has a place in the line of an ordered key.
     /// </summary>
-    public static bool IsPaused(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.DueMax;
+    public static bool IsParked(in RunRow run) => run.State == RunState.Scheduled && run.DueMs == Ticket.DueMax;
 
     /// <summary>
     /// Adds a list of plain jobs that were due in the same minute. The list is appended in constant time, because plain
@@ -72,23 +72,23 @@ internal sealed partial class ReadyRuns(
         Invariant.Holds(live <= tickets.Count);
         var wasGrantable = queue.Grantable > 0;
         queue.Ready += live;
-        ref var band = ref queue.BandOf(priority, _lines);
+        ref var band = ref queue.BandOf(priority, _subqueues);
         CompactIfWasteful(band.Plain, queue.Ready);
-        _lines[band.Plain].Tickets.TakeAll(tickets);
-        band.Join(_lines, band.Plain);
-        NoteGrantable(queue, wasGrantable);
+        _subqueues[band.Plain].Tickets.TakeAll(tickets);
+        band.Join(_subqueues, band.Plain);
+        NotifyIfGrantable(queue, wasGrantable);
     }
 
     /// <summary>Removes the tickets of all ready runs from their subqueues. Counters are unchanged.</summary>
-    public void TakeOut(TicketList into)
+    public void Drain(TicketList into)
     {
-        for (var line = _lines.Next(0); line >= 0; line = _lines.Next(line + 1))
+        for (var subqueue = _subqueues.Next(0); subqueue >= 0; subqueue = _subqueues.Next(subqueue + 1))
         {
-            into.TakeAll(ref _lines[line].Tickets);
+            into.TakeAll(ref _subqueues[subqueue].Tickets);
         }
     }
 
-    /// <summary>Re-enqueues a ready run after <see cref="TakeOut"/>.</summary>
+    /// <summary>Re-enqueues a ready run after <see cref="Drain"/>.</summary>
     public void PutBack(QueueState queue, in Ticket ticket)
     {
         if (IsBehindHead(in ticket))
@@ -97,7 +97,8 @@ internal sealed partial class ReadyRuns(
             return;
         }
 
-        Append(ref queue.BandOf(ticket.Priority, _lines), ticket.IsPlain ? NoKey : KeyOf(queue, ticket.Seq), in ticket);
+        ref var band = ref queue.BandOf(ticket.Priority, _subqueues);
+        Append(ref band, ticket.IsPlain ? NoKey : KeyOf(queue, ticket.Seq), in ticket);
     }
 
     /// <summary>
@@ -111,18 +112,18 @@ internal sealed partial class ReadyRuns(
             _keys[key].Ready--;
             queue.Throttled -= _keys[key].IsThrottled ? 1 : 0;
             Invariant.Holds(_keys[key].Ready >= 0);
-            ForgetIfIdle(queue, key);
+            RemoveIfIdle(queue, key);
         }
 
         if (queue.Ready == 0)
         {
-            queue.DropTickets(_lines, pool);
-            DropPassed(queue);
+            queue.DropTickets(_subqueues, pool);
+            DropSkipped(queue);
         }
     }
 
     /// <summary>Notifies the leader if the queue now has runs to lease and had none before.</summary>
-    public void NoteGrantable(QueueState queue, bool wasGrantable)
+    public void NotifyIfGrantable(QueueState queue, bool wasGrantable)
     {
         if (!wasGrantable && queue.Grantable > 0)
         {
@@ -134,14 +135,14 @@ internal sealed partial class ReadyRuns(
 
     public int KeyOf(QueueState queue, long seq)
     {
-        if (!runs.TryGetSide(seq, out var side) || runs.Sides.Peek(side).Terms.Key == 0)
+        if (!runs.TryGetOptionSlot(seq, out var optionSlot) || runs.OptionRows.Peek(optionSlot).Options.Key == 0)
         {
             return NoKey;
         }
 
         // Key hashes from different queues can collide. On a collision, probe for the next free hash value and store it
         // in the run, so that later lookups find the same key row.
-        var number = runs.Sides.Peek(side).Terms.Key;
+        var number = runs.OptionRows.Peek(optionSlot).Options.Key;
         while (_keySlots.TryGet(number, out var known))
         {
             if (_keys.Peek(known).Queue == queue.Number)
@@ -149,11 +150,11 @@ internal sealed partial class ReadyRuns(
                 return known;
             }
 
-            number = runs.Sides[side].Terms.Key = (number + 2) & long.MaxValue;
+            number = runs.OptionRows[optionSlot].Options.Key = (number + 2) & long.MaxValue;
         }
 
         var key = _keys.Add();
-        _keys[key] = new KeyRow { Number = number, Queue = queue.Number, FirstLine = -1 };
+        _keys[key] = new KeyRow { Number = number, Queue = queue.Number, FirstSubqueue = -1 };
         _keySlots.Add(number, key);
         return key;
     }
@@ -172,7 +173,7 @@ internal sealed partial class ReadyRuns(
         var stepMs = queue.AgingMs > 0 ? queue.AgingMs : Ticket.DueMax + 1;
         for (var priority = 0; priority < Limits.Priorities && priority * stepMs < best; priority++)
         {
-            if (queue[priority].IsMade && TryFindNext(queue, ref queue[priority], out var candidate))
+            if (queue[priority].IsCreated && TryFindNext(queue, ref queue[priority], out var candidate))
             {
                 var readyMs = queue.AgingMs > 0 ? OldestMs(in queue[priority], in candidate) : candidate.Ticket.Due;
                 if (readyMs + (priority * stepMs) < best)
@@ -189,12 +190,12 @@ internal sealed partial class ReadyRuns(
     /// <summary>Removes a run from its subqueue, after <see cref="TryFindNext(QueueState, out NextRun)"/>.</summary>
     public void Take(QueueState queue, in NextRun next)
     {
-        Invariant.Holds(_lines[next.Line].Tickets.First() == next.Ticket);
-        _lines[next.Line].Tickets.RemoveFirst(pool);
+        Invariant.Holds(_subqueues[next.Subqueue].Tickets.First() == next.Ticket);
+        _subqueues[next.Subqueue].Tickets.RemoveFirst(pool);
         ref var band = ref queue[next.Ticket.Priority];
-        if (next.Line != band.Returned)
+        if (next.Subqueue != band.Returned)
         {
-            band.Charge(_lines, queue.RunsPerTurn);
+            band.Charge(_subqueues, queue.RunsPerTurn);
         }
     }
 
@@ -202,13 +203,13 @@ internal sealed partial class ReadyRuns(
     {
         _keys.Dispose();
         _keySlots.Dispose();
-        _lines.Dispose();
+        _subqueues.Dispose();
         _orders.Dispose();
         _orderSlots.Dispose();
         _heads.Dispose();
     }
 
-    private void HoldBack(QueueState queue, in Ticket ticket)
+    private void Park(QueueState queue, in Ticket ticket)
     {
         var slot = runs.FindOrAddRow(in ticket);
         ref var changed = ref runs.Change(slot);
@@ -220,11 +221,11 @@ internal sealed partial class ReadyRuns(
 
     private void Append(ref PriorityBand band, int key, in Ticket ticket)
     {
-        var line = key == NoKey ? band.Plain : LineOf(key, ticket.Priority);
-        _lines[line].Tickets.Append(pool, in ticket);
+        var subqueue = key == NoKey ? band.Plain : SubqueueOf(key, ticket.Priority);
+        _subqueues[subqueue].Tickets.Append(pool, in ticket);
         if (key == NoKey || !_keys[key].IsThrottled)
         {
-            band.Join(_lines, line);
+            band.Join(_subqueues, subqueue);
         }
     }
 
@@ -232,30 +233,30 @@ internal sealed partial class ReadyRuns(
     private long OldestMs(in PriorityBand band, in NextRun next)
     {
         var oldestMs = next.Ticket.Due;
-        var line = band.InTurn;
-        for (var i = 0; i < LinesPerLook && line >= 0; i++)
+        var subqueue = band.Current;
+        for (var i = 0; i < SubqueuesPerScan && subqueue >= 0; i++)
         {
-            oldestMs = TryPeek(line, out var head) ? Math.Min(oldestMs, head.Due) : oldestMs;
-            line = _lines[line].After == band.InTurn ? -1 : _lines[line].After;
+            oldestMs = TryPeek(subqueue, out var head) ? Math.Min(oldestMs, head.Due) : oldestMs;
+            subqueue = _subqueues[subqueue].Next == band.Current ? -1 : _subqueues[subqueue].Next;
         }
 
         return oldestMs;
     }
 
-    private int LineOf(int key, int priority)
+    private int SubqueueOf(int key, int priority)
     {
-        var first = _keys[key].FirstLine;
-        for (var line = first; line >= 0; line = _lines[line].NextOfKey)
+        var first = _keys[key].FirstSubqueue;
+        for (var subqueue = first; subqueue >= 0; subqueue = _subqueues[subqueue].NextOfKey)
         {
-            if (_lines[line].Priority == priority)
+            if (_subqueues[subqueue].Priority == priority)
             {
-                return line;
+                return subqueue;
             }
         }
 
-        var added = SubqueueRow.AddTo(_lines, key, priority);
-        _lines[added].NextOfKey = first;
-        return _keys[key].FirstLine = added;
+        var added = SubqueueRow.AddTo(_subqueues, key, priority);
+        _subqueues[added].NextOfKey = first;
+        return _keys[key].FirstSubqueue = added;
     }
 
     private bool TryFindNext(QueueState queue, ref PriorityBand band, out NextRun next)
@@ -270,26 +271,26 @@ internal sealed partial class ReadyRuns(
             }
 
             // The key is throttled, so the run waits in its key's subqueue.
-            _lines[band.Returned].Tickets.RemoveFirst(pool);
+            _subqueues[band.Returned].Tickets.RemoveFirst(pool);
             entry.Spend(1);
             Append(ref band, key, in head);
         }
 
-        while (entry.UnitsLeft > 0 && band.InTurn >= 0)
+        while (entry.UnitsLeft > 0 && band.Current >= 0)
         {
-            var line = band.InTurn;
-            if (!MayGrant(queue, _lines[line].Key))
+            var subqueue = band.Current;
+            if (!MayGrant(queue, _subqueues[subqueue].Key))
             {
                 entry.Spend(1);
             }
-            else if (TryPeek(line, out var head))
+            else if (TryPeek(subqueue, out var head))
             {
-                next = new NextRun(line, head);
+                next = new NextRun(subqueue, head);
                 return true;
             }
-            else if (_lines[line].Tickets.Count == 0)
+            else if (_subqueues[subqueue].Tickets.Count == 0)
             {
-                band.Leave(_lines, line);
+                band.Leave(_subqueues, subqueue);
             }
         }
 
@@ -298,9 +299,9 @@ internal sealed partial class ReadyRuns(
     }
 
     /// <summary>Finds a subqueue's first valid ticket, dropping stale tickets.</summary>
-    private bool TryPeek(int line, out Ticket head)
+    private bool TryPeek(int subqueue, out Ticket head)
     {
-        ref var tickets = ref _lines[line].Tickets;
+        ref var tickets = ref _subqueues[subqueue].Tickets;
         while (entry.UnitsLeft > 0 && tickets.Count > 0)
         {
             head = tickets.First();
@@ -319,4 +320,4 @@ internal sealed partial class ReadyRuns(
 }
 
 /// <summary>A run that can be leased now, and its subqueue.</summary>
-internal readonly record struct NextRun(int Line, Ticket Ticket);
+internal readonly record struct NextRun(int Subqueue, Ticket Ticket);

@@ -25,19 +25,20 @@ internal struct SubqueueRow : IListRow
     public int NextOfKey;
 
     /// <summary>Links in the round-robin ring; -1 if the subqueue has no runs to lease.</summary>
-    public int Before;
+    public int Previous;
 
-    public int After;
+    public int Next;
 
-    public readonly bool IsInRing => After >= 0;
+    public readonly bool IsInRing => Next >= 0;
 
     readonly ChunkList IListRow.Tickets => Tickets;
 
-    public static int AddTo(PagedTable<SubqueueRow> lines, int key, int priority)
+    public static int AddTo(PagedTable<SubqueueRow> subqueues, int key, int priority)
     {
-        var line = lines.Add();
-        lines[line] = new SubqueueRow { Key = key, Priority = priority, NextOfKey = -1, Before = -1, After = -1 };
-        return line;
+        var subqueue = subqueues.Add();
+        subqueues[subqueue] =
+            new SubqueueRow { Key = key, Priority = priority, NextOfKey = -1, Previous = -1, Next = -1 };
+        return subqueue;
     }
 
     void IListRow.ReadTickets(ref SnapshotInput input, long tickets, ChunkPool pool) =>
@@ -46,11 +47,11 @@ internal struct SubqueueRow : IListRow
     public void SerializeFields<TFields>(ref TFields fields)
         where TFields : IRowFields, allows ref struct
     {
-        fields.Pass(ref Key);
-        fields.Pass(ref Priority);
-        fields.Pass(ref Session);
-        fields.Pass(ref NextOfKey);
-        fields.Pass(ref Before);
-        fields.Pass(ref After);
+        fields.Serialize(ref Key);
+        fields.Serialize(ref Priority);
+        fields.Serialize(ref Session);
+        fields.Serialize(ref NextOfKey);
+        fields.Serialize(ref Previous);
+        fields.Serialize(ref Next);
     }
 }

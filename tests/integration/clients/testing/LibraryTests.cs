@@ -104,7 +104,7 @@ public sealed class LibraryTests
             (sched.Services.GetRequiredService<SchedClient>(), sched.Services.GetRequiredService<TestNode>());
         var declared = await client.Schedules.GetAsync("report-stats", Cancelled);
         var set = declared.Request.Labels![ScheduleRequest.SetLabel];
-        await node.WhenAsync(engine => engine.Schedules.RememberedOfSet("default", set).Length > 0);
+        await node.WhenAsync(engine => engine.Schedules.StateOfSet("default", set).Length > 0);
         await client.Schedules.DeleteAsync("report-stats", cancellationToken: Cancelled);
 
         // Overwrite the schedule set's saved state, to simulate a lost update from the application.
@@ -113,7 +113,7 @@ public sealed class LibraryTests
         using var stop = new CancellationTokenSource();
         var secondProcess = ActivatorUtilities.CreateInstance<Hosting.DeclaredSchedules>(sched.Services)
             .KeepAsync(TimeProvider.System, stop.Token);
-        await node.WhenAsync(engine => engine.Schedules.RememberedOfSet("default", set).Length > 1);
+        await node.WhenAsync(engine => engine.Schedules.StateOfSet("default", set).Length > 1);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<Exception>(() => secondProcess);
 

@@ -52,7 +52,7 @@ public sealed class BlockRecordTests : IDisposable
         var needs = new EachOf(distance);
         using var compactor = store.OpenCompactor(needs, 1L << StoreFormat.PageBits);
         var (before, parts) = (compactor.LogBytes, 0);
-        while (parts++ < 200 && compactor.TryShorten(isSpaceShort: true) is not null)
+        while (parts++ < 200 && compactor.TryCompact(isSpaceShort: true) is not null)
         {
         }
 
@@ -143,12 +143,12 @@ public sealed class BlockRecordTests : IDisposable
 
         public bool[] AreNeeded(ReadOnlyMemory<long> runs) => [.. runs.ToArray().Select(IsNeeded)];
 
-        public bool[] AreSeen(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
+        public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) => new bool[ends.Length];
 
-        public bool IsSeen(in SessionRecord session) => true;
+        public bool IsRetained(in SessionRecord session) => true;
 
-        public bool IsSeen(in OutcomePage page) => true;
+        public bool IsRetained(in OutcomePage page) => true;
 
-        public bool IsSeen(in PeriodRecord period) => true;
+        public bool IsRetained(in PeriodRecord period) => true;
     }
 }

@@ -108,7 +108,7 @@ public sealed class CompactionTests : IDisposable
         await store.CheckpointAsync(1);
         using var compactor = store.OpenCompactor(new OnlySeen(), PartBytes);
 
-        Assert.Null(compactor.TryShorten(isSpaceShort: true));
+        Assert.Null(compactor.TryCompact(isSpaceShort: true));
     }
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class CompactionTests : IDisposable
         await FillAsync(store);
         using var compactor = store.OpenCompactor(new ModelRecordLiveness(static () => 0), PartBytes);
 
-        Assert.Null(compactor.TryShorten(isSpaceShort: true));
+        Assert.Null(compactor.TryCompact(isSpaceShort: true));
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class CompactionTests : IDisposable
         await store.CheckpointAsync(_applied);
         using var compactor = store.OpenCompactor(new OnlySeen(), PartBytes);
 
-        Assert.NotNull(compactor.TryShorten(isSpaceShort: true));
+        Assert.NotNull(compactor.TryCompact(isSpaceShort: true));
 
         using var reader = store.OpenReader();
         var found = new PeriodRecord[2];
@@ -145,7 +145,7 @@ public sealed class CompactionTests : IDisposable
     private static int Shorten(LogCompactor compactor)
     {
         var parts = 0;
-        for (; compactor.TryShorten(isSpaceShort: true) is not null; parts++)
+        for (; compactor.TryCompact(isSpaceShort: true) is not null; parts++)
         {
         }
 
@@ -200,13 +200,13 @@ public sealed class CompactionTests : IDisposable
     {
         public bool[] AreNeeded(ReadOnlyMemory<long> runs) => new bool[runs.Length];
 
-        public bool[] AreSeen(ReadOnlyMemory<OutcomeRecord> ends) =>
+        public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
             [.. ends.ToArray().Select(static end => end.Seq > 0)];
 
-        public bool IsSeen(in SessionRecord session) => true;
+        public bool IsRetained(in SessionRecord session) => true;
 
-        public bool IsSeen(in OutcomePage page) => true;
+        public bool IsRetained(in OutcomePage page) => true;
 
-        public bool IsSeen(in PeriodRecord period) => period.ExpiresMs > 1;
+        public bool IsRetained(in PeriodRecord period) => period.ExpiresMs > 1;
     }
 }

@@ -184,7 +184,7 @@ public sealed class FaultTests : IDisposable
 
         using var compactor = store.OpenCompactor(
             new ModelRecordLiveness(static () => Entries), 1L << StoreFormat.PageBits);
-        Assert.Throws<CorruptRecordException>(() => compactor.TryShorten(isSpaceShort: true));
+        Assert.Throws<CorruptRecordException>(() => compactor.TryCompact(isSpaceShort: true));
         Assert.Equal(1, ReadJob(store, 1).Seq);
         Assert.False(_failed.Task.IsCompleted);
     }

@@ -177,7 +177,7 @@ public sealed class KnownIdTests : IDisposable
             await CheckpointAsync();
             using var compactor = _store.OpenCompactor(new EngineRecordLiveness(_host), 1L << StoreFormat.PageBits);
             var parts = 0;
-            for (; compactor.TryShorten(isSpaceShort: true) is not null; parts++)
+            for (; compactor.TryCompact(isSpaceShort: true) is not null; parts++)
             {
             }
 

@@ -51,7 +51,7 @@ public sealed class ReadAheadTests
         AssertReads(0);
         AssertReads(Sector);
         new Random(8).NextBytes(_file);
-        _ahead.Forget(0, Sector);
+        _ahead.Invalidate(0, Sector);
         AssertReads(0);
         AssertReads(Sector);
     }
@@ -63,7 +63,7 @@ public sealed class ReadAheadTests
         _isHolding = true;
         var answers = new[] { Start(Sector), Start(2 * Sector) };
         Assert.Single(_held);
-        _ahead.Forget(BlockBytes - Sector, Sector);
+        _ahead.Invalidate(BlockBytes - Sector, Sector);
         _isHolding = false;
         Serve(_held.Dequeue(), _file);
         Assert.All(answers, static answer => Assert.True(answer.IsCompletedSuccessfully));
@@ -81,7 +81,7 @@ public sealed class ReadAheadTests
         var written = BlockBytes - Sector;
         var before = _file.ToArray();
         new Random(10).NextBytes(_file.AsSpan((int)written, (int)Sector));
-        _ahead.Forget(written, Sector);
+        _ahead.Invalidate(written, Sector);
         _isHolding = false;
         AssertReads(written);
         Serve(block, before);

@@ -88,7 +88,7 @@ public sealed class SuccessRecordTests : IDisposable
         using var compactor = store.OpenCompactor(new EveryThousandth(), 1L << StoreFormat.PageBits);
         var before = compactor.LogBytes;
 
-        while (compactor.TryShorten(isSpaceShort: true) is not null)
+        while (compactor.TryCompact(isSpaceShort: true) is not null)
         {
         }
 
@@ -117,13 +117,13 @@ public sealed class SuccessRecordTests : IDisposable
 
         public bool[] AreNeeded(ReadOnlyMemory<long> runs) => new bool[runs.Length];
 
-        public bool[] AreSeen(ReadOnlyMemory<OutcomeRecord> ends) =>
+        public bool[] AreRetained(ReadOnlyMemory<OutcomeRecord> ends) =>
             [.. ends.ToArray().Select(static end => end.Seq > 0 && end.Seq % Distance == 0)];
 
-        public bool IsSeen(in SessionRecord session) => true;
+        public bool IsRetained(in SessionRecord session) => true;
 
-        public bool IsSeen(in OutcomePage page) => true;
+        public bool IsRetained(in OutcomePage page) => true;
 
-        public bool IsSeen(in PeriodRecord period) => true;
+        public bool IsRetained(in PeriodRecord period) => true;
     }
 }

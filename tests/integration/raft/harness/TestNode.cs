@@ -68,7 +68,7 @@ internal sealed class TestNode(
     public bool IsSavedByOthers { get; set; }
 
     /// <summary>Completes when the node requests a restart.</summary>
-    public TaskCompletionSource MustStartAgain { get; } = new();
+    public TaskCompletionSource RestartRequired { get; } = new();
 
     /// <summary>The reported checkpoint results: null for success, or the error.</summary>
     public ConcurrentQueue<Exception?> Checkpoints { get; } = new();
@@ -88,7 +88,7 @@ internal sealed class TestNode(
         Node = new RaftNode(Options());
         Node.Leading += Led.Enqueue;
         Node.Stopped += Ended.Enqueue;
-        Node.MustStartAgain += () => MustStartAgain.TrySetResult();
+        Node.RestartRequired += () => RestartRequired.TrySetResult();
         if (IsJoining)
         {
             Node.Join();

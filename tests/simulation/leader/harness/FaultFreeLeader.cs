@@ -121,9 +121,9 @@ internal sealed class FaultFreeLeader : IDisposable
     }
 
     /// <summary>Tells the leader that the members' clocks are the given amount ahead of true time.</summary>
-    public void FollowClocks(TimeSpan ahead, bool mayRewind = false) => Run(() =>
+    public void SteerClock(TimeSpan ahead, bool mayRewind = false) => Run(() =>
     {
-        Runtime.FollowClocks(new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ahead.Ticks), mayRewind);
+        Runtime.SteerClock(new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ahead.Ticks), mayRewind);
         return Task.CompletedTask;
     });
 

@@ -41,7 +41,7 @@ internal sealed class FixedDurationWorker(
 
     public void Recall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
 
-    public void Ended(string reason) =>
+    public void OnClosed(string reason) =>
         Assert.Contains(reason, new[] { DisconnectReason.NotLeader, DisconnectReason.SessionExpired });
 
     private void StartNext()

@@ -11,11 +11,11 @@ internal sealed class PeriodicCalendar(long periodMs, long shiftMs = 0) : ICalen
     private const long DayMs = 86_400_000;
     private long _phaseMs;
 
-    public InstallTimeZoneData? Own => null;
+    public InstallTimeZoneData? DefaultZones => null;
 
     public void Use(in ZoneFile zones) => _phaseMs = zones.Number * shiftMs;
 
-    public bool IsOutOfSteps => false;
+    public bool IsOverBudget => false;
 
     public ISchedule Read(ReadOnlyMemory<byte> definition, bool isQuick = false, CalendarView? holidays = null) => this;
 

@@ -55,7 +55,7 @@ internal sealed class RecordedHistory
 
     private static RunState StateOfFollowUp(InMemoryJobStore store, HashKey hashKey, in OutcomeRecord parent)
     {
-        var id = JobIds.TextOfFollowUp(
+        var id = JobIds.FollowUpIdOf(
             hashKey, new FollowUp(parent.Seq, parent.NumberInCluster, FollowUpKind.OnSuccess));
         var (name, outcome) = (new NameRecord[1], new OutcomeRecord[1]);
         store.ReadNames([JobIds.KeyOf(hashKey, namespaceNumber: 1, id)], name);

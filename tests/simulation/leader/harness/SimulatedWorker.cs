@@ -48,7 +48,7 @@ internal sealed class SimulatedWorker(World world, int number) : IWorkerSink
 
     public void Recall(IReadOnlyList<string> queues) => Assert.Fail("Nothing was paused.");
 
-    public void Ended(string reason)
+    public void OnClosed(string reason)
     {
         world.Transcript.Add($"worker {number}: ended {reason}");
         _session = null;

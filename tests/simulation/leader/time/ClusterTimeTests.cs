@@ -42,7 +42,7 @@ public sealed class ClusterTimeTests : IDisposable
         });
         Assert.Single(worker.Started);
 
-        _leader.FollowClocks(TimeSpan.FromHours(1));
+        _leader.SteerClock(TimeSpan.FromHours(1));
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(30)));
         Assert.Equal(2, worker.Started.Count);
     }
@@ -59,8 +59,8 @@ public sealed class ClusterTimeTests : IDisposable
             await _leader.SubmitAsync("default", "mail", 1);
             await _leader.PauseAsync(TimeSpan.FromSeconds(1));
         });
-        _leader.FollowClocks(TimeSpan.FromSeconds(10));
-        _leader.FollowClocks(TimeSpan.FromHours(1));
+        _leader.SteerClock(TimeSpan.FromSeconds(10));
+        _leader.SteerClock(TimeSpan.FromHours(1));
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(30)));
         Assert.Single(worker.Started);
         Assert.Equal(0, _leader.Read(static engine => engine.Runs.LiveCount));
@@ -69,7 +69,7 @@ public sealed class ClusterTimeTests : IDisposable
     [Fact]
     public void Time_that_is_ahead_runs_at_half_speed()
     {
-        _leader.FollowClocks(TimeSpan.FromMinutes(-5));
+        _leader.SteerClock(TimeSpan.FromMinutes(-5));
         FixedDurationWorker worker = null!;
         _leader.Run(async () =>
         {
@@ -112,7 +112,7 @@ public sealed class ClusterTimeTests : IDisposable
             await _leader.SubmitAsync("default", "mail", 1, delayMs: 30_000);
             await _leader.PauseAsync(TimeSpan.FromSeconds(10));
         });
-        _leader.FollowClocks(outage);
+        _leader.SteerClock(outage);
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(19)));
         Assert.Single(worker.Started);
 
@@ -135,7 +135,7 @@ public sealed class ClusterTimeTests : IDisposable
             await _leader.SubmitAsync("default", "mail", 1);
             await _leader.PauseAsync(TimeSpan.FromMilliseconds(50));
         });
-        _leader.FollowClocks(TimeSpan.FromMilliseconds(Math.Max(lagMs, 1_050)));
+        _leader.SteerClock(TimeSpan.FromMilliseconds(Math.Max(lagMs, 1_050)));
         _leader.Run(() => _leader.PauseAsync(TimeSpan.FromSeconds(3)));
 
         Assert.InRange((worker.Starts[1].At - worker.Starts[0].At).TotalMilliseconds, 840, 1_100);
@@ -150,7 +150,7 @@ public sealed class ClusterTimeTests : IDisposable
                 "test", new ClockReading(_leader.Time.WallOffsetTicks() + TimeSpan.FromDays(8).Ticks));
 
             // Compare the clocks again before the previous correction is committed.
-            _leader.Runtime.FollowClocks(null);
+            _leader.Runtime.SteerClock(null);
             await accepted;
         });
 
@@ -168,18 +168,18 @@ public sealed class ClusterTimeTests : IDisposable
         for (var isOver = false; !isOver; moments++)
         {
             using var leader = new FaultFreeLeader();
-            leader.FollowClocks(TimeSpan.FromHours(5));
+            leader.SteerClock(TimeSpan.FromHours(5));
             leader.Run(async () =>
             {
                 await leader.PauseAsync(TimeSpan.FromSeconds(1));
                 await leader.SubmitAsync("default", "mail", 1, delayMs: 30_000);
             });
             var submitted = leader.Time.Elapsed;
-            leader.FollowClocks(TimeSpan.Zero, mayRewind: true);
+            leader.SteerClock(TimeSpan.Zero, mayRewind: true);
             leader.RunEvents(moments);
             isOver = leader.Time.Elapsed > submitted + TimeSpan.FromSeconds(1);
             leader.ChangeTerm();
-            leader.FollowClocks(TimeSpan.Zero, mayRewind: true);
+            leader.SteerClock(TimeSpan.Zero, mayRewind: true);
             FixedDurationWorker worker = null!;
             leader.Run(async () =>
             {
@@ -208,9 +208,9 @@ public sealed class ClusterTimeTests : IDisposable
         leader.Rest(TimeSpan.FromHours(3));
         foreach (var days in (int[])[730, 30])
         {
-            leader.FollowClocks(TimeSpan.FromDays(days));
+            leader.SteerClock(TimeSpan.FromDays(days));
             leader.Rest(TimeSpan.FromHours(3));
-            leader.FollowClocks(TimeSpan.Zero, mayRewind: true);
+            leader.SteerClock(TimeSpan.Zero, mayRewind: true);
             leader.Rest(TimeSpan.FromHours(3));
         }
 

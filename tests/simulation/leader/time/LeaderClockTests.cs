@@ -33,7 +33,7 @@ public sealed class LeaderClockTests
     public void A_small_lag_or_a_lead_within_the_uncertainty_is_corrected_slowly(
         int aheadMs, int uncertaintyMs, int expected)
     {
-        Follow(aheadMs, uncertaintyMs);
+        Steer(aheadMs, uncertaintyMs);
         Pass(10_000);
         Assert.Equal(expected, _clock.NowMs());
     }
@@ -41,18 +41,18 @@ public sealed class LeaderClockTests
     [Fact]
     public void Time_that_is_behind_continues_until_a_step()
     {
-        Follow(60_000);
+        Steer(60_000);
         Pass(10);
-        Assert.Equal((10, 60_010), (_clock.NowMs(), _clock.RightMs()));
+        Assert.Equal((10, 60_010), (_clock.NowMs(), _clock.AgreedMs()));
 
-        _clock.Take(_clock.RightMs(), rewinds: 1);
+        _clock.SyncToLog(_clock.AgreedMs(), rewinds: 1);
         Assert.Equal((60_010, TimeSpan.Zero), (_clock.NowMs(), _clock.Error));
     }
 
     [Fact]
     public void Time_that_is_slightly_ahead_runs_at_half_speed()
     {
-        Follow(-5_000);
+        Steer(-5_000);
         Pass(6_000);
         Assert.Equal(3_000, _clock.NowMs());
 
@@ -68,7 +68,7 @@ public sealed class LeaderClockTests
     [InlineData(30, 0)]
     public void Time_slows_down_until_its_lead_is_within_the_uncertainty(int leadMs, int uncertaintyMs)
     {
-        Follow(-leadMs, uncertaintyMs);
+        Steer(-leadMs, uncertaintyMs);
         Pass(2 * (leadMs - uncertaintyMs));
         Assert.Equal(TimeSpan.FromMilliseconds(-uncertaintyMs), _clock.Error);
     }
@@ -76,7 +76,7 @@ public sealed class LeaderClockTests
     [Fact]
     public void Time_that_is_far_ahead_is_frozen()
     {
-        Follow(-601_000);
+        Steer(-601_000);
         Pass(900);
         Assert.InRange(_clock.NowMs(), 0, 1);
         Pass(1_100);
@@ -86,12 +86,12 @@ public sealed class LeaderClockTests
     [Fact]
     public void A_stopped_clock_does_not_advance_when_it_applies_its_own_time()
     {
-        Follow(-3_600_000);
+        Steer(-3_600_000);
         for (var i = 0; i < 10_000; i++)
         {
             _time.After(TimeSpan.FromMicroseconds(300), static () => { });
             Assert.True(_time.RunNext());
-            _clock.Take(_clock.NowMs(), rewinds: 1);
+            _clock.SyncToLog(_clock.NowMs(), rewinds: 1);
         }
 
         Assert.Equal(0, _clock.NowMs());
@@ -104,7 +104,7 @@ public sealed class LeaderClockTests
     [InlineData(-601_000, 100)]
     public void The_time_is_reached_after_the_returned_wait(int aheadMs, int dueMs)
     {
-        Follow(aheadMs);
+        Steer(aheadMs);
         var wait = _clock.Until(dueMs);
         Pass((int)wait.TotalMilliseconds);
         Assert.InRange(_clock.NowMs(), dueMs - 1, dueMs + 1_000);
@@ -124,16 +124,16 @@ public sealed class LeaderClockTests
     public void Time_goes_back_only_with_the_log()
     {
         Pass(3_000);
-        _clock.Take(clockMs: 1_000, rewinds: 2);
+        _clock.SyncToLog(clockMs: 1_000, rewinds: 2);
         Pass(5);
         Assert.Equal((1_005, 2), (_clock.NowMs(), _clock.Rewinds));
 
         // An entry from before the rewind is applied late. It must not move the clock forward again.
-        _clock.Take(clockMs: 4_000, rewinds: 1);
+        _clock.SyncToLog(clockMs: 4_000, rewinds: 1);
         Assert.Equal((1_005, 2), (_clock.NowMs(), _clock.Rewinds));
     }
 
-    private void Follow(int aheadMs, int uncertaintyMs = 0) => _clock.Follow(new ClockReading(
+    private void Steer(int aheadMs, int uncertaintyMs = 0) => _clock.Steer(new ClockReading(
         _time.WallOffsetTicks() + (aheadMs * TimeSpan.TicksPerMillisecond),
         uncertaintyMs * TimeSpan.TicksPerMillisecond));
 

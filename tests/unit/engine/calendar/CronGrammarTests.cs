@@ -146,13 +146,13 @@ public sealed class CronGrammarTests
         int[] Values(string name) =>
         [
             .. new[] { (60, "minute"), (24, "hour"), (28, "day of month"), (12, "month"), (7, "day of week") }
-                .Select(field => new HashKey("default", name).Below(field.Item2, field.Item1)),
+                .Select(field => new HashKey("default", name).HashToRange(field.Item2, field.Item1)),
         ];
 
         Assert.Equal([58, 7, 11, 1, 0], Values("backup"));
         Assert.Equal([39, 14, 3, 9, 6], Values("report"));
         Assert.Equal(
-            new HashKey("default", "backup").Below("minute", 60),
+            new HashKey("default", "backup").HashToRange("minute", 60),
             MinuteOf(ScheduleBuilder.Cron("H 3 * * *") with { Name = "backup" }));
     }
 

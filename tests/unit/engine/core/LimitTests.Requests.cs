@@ -60,9 +60,9 @@ public sealed partial class LimitTests
         [nameof(Limits.SubmitBytesMax)] = n => Passes(() => RequestDefaults.CheckBytes((int)n)),
         [nameof(Limits.SessionTtlMsMin)] = n => Takes(new Hello { Queues = { "q" }, TtlMs = (int)n }),
         [nameof(Limits.SessionTtlMsMax)] = n => Takes(new Hello { Queues = { "q" }, TtlMs = (int)n }),
-        [nameof(Limits.HoldMsMin)] = n => WorkerEndpoint.ErrorOf(
+        [nameof(Limits.PollTtlMsMin)] = n => WorkerEndpoint.ErrorOf(
             new PollJobsRequest { Queue = "q", SessionTtl = Times.ToDuration(n) }) is null,
-        [nameof(Limits.HoldMsMax)] = n => WorkerEndpoint.ErrorOf(
+        [nameof(Limits.PollTtlMsMax)] = n => WorkerEndpoint.ErrorOf(
             new PollJobsRequest { Queue = "q", SessionTtl = Times.ToDuration(n) }) is null,
         [nameof(Limits.SnoozeMsMin)] = n => Takes(new AckItem { Kind = AckKind.AckSnooze, DelayMs = n }),
 

@@ -146,7 +146,7 @@ public sealed partial class LimitTests
             cluster => cluster.Occur(ScheduleOverlap.BufferAll, (int)n + 1, OccurrenceKind.OnTime).Waiting == n),
         [nameof(Limits.MissedWaitingPerSchedule)] = n => InGroup(
             cluster => cluster.Occur(ScheduleOverlap.Skip, (int)n + 1, OccurrenceKind.CatchUp).Waiting == n),
-        [nameof(Limits.PassedPerSchedule)] = n => InGroup(cluster => cluster.CountPassed((int)n) == n),
+        [nameof(Limits.FiredRangesPerSchedule)] = n => InGroup(cluster => cluster.CountPassed((int)n) == n),
         [nameof(Limits.FreeReturnsMax)] = n => InGroup(cluster =>
         {
             cluster.Submit(1);
@@ -178,7 +178,7 @@ public sealed partial class LimitTests
         {
             return cluster.Apply(new PutQueue("default", "q", RunPolicy.Unset) { AgingMs = n }).Code == ResultCode.Done;
         }),
-        [nameof(Limits.DeadlineInMaxRuns)] = n => InGroup(
+        [nameof(Limits.LeaseDeadlineFactor)] = n => InGroup(
             cluster => HoldsLeaseAt(cluster, (n * RunTimeoutMs) - 1, isNewTerm: false)),
         [nameof(Limits.DeadlineGraceMsMax)] = n => InGroup(
             cluster => HoldsLeaseAt(cluster, (2 * RunTimeoutMs) + n - 1, isNewTerm: true)),
@@ -218,11 +218,12 @@ public sealed partial class LimitTests
             ClaimScheduleSet[] others = [.. Enumerable.Range(1, (int)n - 1)
                 .Select(static i => new ClaimScheduleSet("default", "set", "new") { Process = i })];
             Array.ForEach(others, claim => cluster.Apply(claim));
-            Array.ForEach(others, claim => cluster.Apply(claim with { IsGoodbye = true }));
+            Array.ForEach(others, claim => cluster.Apply(claim with { IsStopping = true }));
         })),
-        [nameof(Limits.RememberedPerSet)] = n => InGroup(cluster => cluster.Apply(
-            new ClaimScheduleSet("default", "set", "new") { Remember = new long[n] }).Code == ResultCode.Done),
-        [nameof(Limits.BuildGoneMs)] = n => InGroup(cluster => StaysOlder(cluster, "set", () => cluster.ClockMs += n)),
+        [nameof(Limits.StateValuesPerSet)] = n => InGroup(cluster => cluster.Apply(
+            new ClaimScheduleSet("default", "set", "new") { State = new long[n] }).Code == ResultCode.Done),
+        [nameof(Limits.BuildTimeoutMs)] = n => InGroup(
+            cluster => StaysOlder(cluster, "set", () => cluster.ClockMs += n)),
         [nameof(Limits.TokensMax)] = n => InGroup(cluster => cluster.Apply(
             [.. Enumerable.Range(1, (int)n).Select(static i => Token($"{i}", (ulong)i))]).Code == ResultCode.Done),
         [nameof(Limits.TokensPerName)] = n => InGroup(cluster => cluster.Apply(
@@ -244,11 +245,11 @@ public sealed partial class LimitTests
         [nameof(Limits.LateMsMax)] = n => InGroup(cluster => !cluster.IsLateAfter(n - 1, everyMs: DayMs)),
         [nameof(Limits.AlertsMax)] = n => InGroup(cluster => cluster.Apply(new ChangeAlerts(
             [.. Enumerable.Range(1, (int)n).Select(static i => Alert($"{i}"))], [])).Number == n),
-        [nameof(Limits.NoticesMax)] = n => InGroup(cluster =>
+        [nameof(Limits.NotificationsMax)] = n => InGroup(cluster =>
         {
             var notices = Enumerable.Repeat(new NewNotification("a", default), (int)n);
             cluster.Apply(new ChangeAlerts([], []) { Notifications = [.. notices] });
-            return cluster.Engine.Cluster.Notices is [{ Number: 1 }, ..];
+            return cluster.Engine.Cluster.Notifications is [{ Number: 1 }, ..];
         }),
         [nameof(Limits.NotificationBytesMax)] = n => InGroup(cluster => cluster.Apply(
             new ChangeAlerts([], []) { Notifications = [new NewNotification("a", new byte[n])] })
@@ -325,7 +326,7 @@ public sealed partial class LimitTests
 
             return AuditOf(cluster)[^1].Number == 1;
         }),
-        [nameof(Limits.AuditLoginsJoinedMs)] = n => InGroup(cluster =>
+        [nameof(Limits.AuditLoginMergeMs)] = n => InGroup(cluster =>
         {
             cluster.Apply(LogIn("anna"));
             cluster.ClockMs = n - 1;
@@ -339,7 +340,7 @@ public sealed partial class LimitTests
             cluster.Apply(new AdvanceTime(0));
             return AuditOf(cluster).Count == 1;
         }),
-        [nameof(Limits.AuditJoinedMs)] = n => InGroup(cluster =>
+        [nameof(Limits.AuditMergeMs)] = n => InGroup(cluster =>
         {
             cluster.Submit(2);
             cluster.Apply(new CancelJobs("default", [new JobRef(JobIds.TextFromSeq(1))], Force: false));
@@ -378,7 +379,7 @@ public sealed partial class LimitTests
         [nameof(Limits.ScheduleIntervalMsDefault)] = nameof(Limits.ScheduleIntervalMsMax),
         [nameof(Limits.MisfireThresholdMsDefault)] = nameof(Limits.MisfireThresholdMsMax),
         [nameof(Limits.SessionTtlMsDefault)] = nameof(Limits.SessionTtlMsMax),
-        [nameof(Limits.HoldMsDefault)] = nameof(Limits.HoldMsMax),
+        [nameof(Limits.PollTtlMsDefault)] = nameof(Limits.PollTtlMsMax),
     };
 
     /// <summary>These constants are costs in work units, not limits.</summary>

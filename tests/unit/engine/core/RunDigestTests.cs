@@ -38,13 +38,13 @@ public sealed class RunDigestTests
         runs.Change(second).Attempts = 4;
         foreach (var (seq, slot) in new[] { (1, first), (2, second) })
         {
-            runs.EndLife(seq);
+            runs.MarkFinished(seq);
             runs.RemoveRow(slot);
         }
 
         runs.CompleteDigest();
 
-        Assert.Equal(0UL, entry.FactsHash);
+        Assert.Equal(0UL, entry.StateHash);
     }
 
     private static ulong DigestAfter(Action<RunTable, int, int> changes)
@@ -52,15 +52,15 @@ public sealed class RunDigestTests
         using var runs = NewTable(out var entry);
         changes(runs, Add(runs, 1), Add(runs, 2));
         runs.CompleteDigest();
-        Assert.NotEqual(0UL, entry.FactsHash);
-        return entry.FactsHash;
+        Assert.NotEqual(0UL, entry.StateHash);
+        return entry.StateHash;
     }
 
     private static RunTable NewTable(out ApplyContext entry) => new(entry = new ApplyContext(), Pool);
 
     private static int Add(RunTable runs, long seq)
     {
-        runs.BeginLife(seq);
+        runs.MarkLive(seq);
         return runs.AddRow(Ticket.Create(seq, 0, 1_000, 0, 0, TicketKind.Job, isPlain: true), RunState.Ready);
     }
 }

@@ -15,26 +15,26 @@ public sealed class SnapshotCheckTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_list_with_an_impossible_length_is_rejected(bool isCheck)
+    public void A_list_with_an_impossible_length_is_rejected(bool verifyOnly)
     {
-        Read(EngineSection.Settings, BitConverter.GetBytes(0), isCheck);
+        Read(EngineSection.Settings, BitConverter.GetBytes(0), verifyOnly);
         foreach (var length in new[] { -1, 1, int.MaxValue })
         {
             Assert.Throws<UnreachableException>(
-                () => Read(EngineSection.Settings, BitConverter.GetBytes(length), isCheck));
+                () => Read(EngineSection.Settings, BitConverter.GetBytes(length), verifyOnly));
         }
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_section_with_bytes_left_or_missing_is_rejected(bool isCheck)
+    public void A_section_with_bytes_left_or_missing_is_rejected(bool verifyOnly)
     {
         var group = WriteGroup();
-        Read(EngineSection.Cluster, group, isCheck);
-        Assert.Throws<UnreachableException>(() => Read(EngineSection.Cluster, [.. group, 0], isCheck));
-        Assert.Throws<UnreachableException>(() => Read(EngineSection.Cluster, group[..^1], isCheck));
-        Assert.Throws<UnreachableException>(() => Read(EngineSection.Cluster, [2, .. group[1..]], isCheck));
+        Read(EngineSection.Cluster, group, verifyOnly);
+        Assert.Throws<UnreachableException>(() => Read(EngineSection.Cluster, [.. group, 0], verifyOnly));
+        Assert.Throws<UnreachableException>(() => Read(EngineSection.Cluster, group[..^1], verifyOnly));
+        Assert.Throws<UnreachableException>(() => Read(EngineSection.Cluster, [2, .. group[1..]], verifyOnly));
     }
 
     private static byte[] WriteGroup()
@@ -46,9 +46,9 @@ public sealed class SnapshotCheckTests
         return output.WrittenSpan.ToArray();
     }
 
-    private static void Read(EngineSection section, byte[] content, bool isCheck)
+    private static void Read(EngineSection section, byte[] content, bool verifyOnly)
     {
         using var engine = new JobEngine(new InMemoryJobStore());
-        engine.ReadSection(section, Blocks.Of(content), isCheck);
+        engine.ReadSection(section, Blocks.Of(content), verifyOnly);
     }
 }

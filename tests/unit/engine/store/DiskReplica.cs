@@ -69,7 +69,7 @@ internal sealed class DiskReplica : IAsyncDisposable
         {
             await previous;
             using var compactor = _store.OpenCompactor(new EngineRecordLiveness(_host), PageBytes);
-            while (compactor.TryShorten(isSpaceShort: true) is not null)
+            while (compactor.TryCompact(isSpaceShort: true) is not null)
             {
                 Compactions++;
             }

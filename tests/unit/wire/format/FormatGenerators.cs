@@ -236,7 +236,7 @@ public static class FormatGenerators
             DueIsDelay = first.DueIsDelay,
             Spec = first.Spec with { Policy = null },
             Hashes = hashes,
-            Later = hasLater ? hashes.AsMemory(0, count * JobBlock.LaterBytes) : default(ReadOnlyMemory<byte>),
+            DueOffsets = hasLater ? hashes.AsMemory(0, count * JobBlock.DueOffsetBytes) : default(ReadOnlyMemory<byte>),
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
             Bodies = new byte[lengths.Sum(static length => length)],
         };
@@ -312,8 +312,8 @@ public static class FormatGenerators
             {
                 Owner = owner,
                 Process = process,
-                IsGoodbye = process % 2 == 0,
-                Remember = remember,
+                IsStopping = process % 2 == 0,
+                State = remember,
             },
         from name in Text from hash in Bytes from grants in Bytes from opener in Gen.Choose(-1, 300)
             select (Command)new CreateToken(name, hash, grants) { OpenedBy = opener < 0 ? null : opener },

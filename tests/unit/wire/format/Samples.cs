@@ -40,7 +40,7 @@ internal static class Samples
     public static DeleteJobs DeleteJobs => new("shop", [new JobRef("order-1"u8.ToArray())]);
 
     public static StartBulkOperation StartBulkOperation => new(
-        "shop", "night", new BulkAction(BulkKind.Move, "bills", OverMs: 300, IsForced: true),
+        "shop", "night", new BulkAction(BulkKind.Move, "bills", SpreadMs: 300, IsForced: true),
         new BulkScope("mail", 0x0102, IsFailed: true, Batch: 3), "filter"u8.ToArray())
     {
         Total = 300,
@@ -102,7 +102,7 @@ internal static class Samples
         DueIsDelay = true,
         Spec = new JobSpec { Priority = 3, Body = "hello"u8.ToArray() },
         Hashes = "hash-onehash-two"u8.ToArray(),
-        Later = new byte[] { 0, 0, 0, 0, 5, 0, 0, 0 },
+        DueOffsets = new byte[] { 0, 0, 0, 0, 5, 0, 0, 0 },
         Lengths = new byte[] { 1, 0, 2, 0 },
         Bodies = "abc"u8.ToArray(),
     });
@@ -205,8 +205,8 @@ internal static class Samples
     {
         Owner = 9,
         Process = 5,
-        IsGoodbye = true,
-        Remember = [7],
+        IsStopping = true,
+        State = [7],
     };
 
     public static RecordAuditEvent RecordAuditEvent => new(AuditAction.AddMember, "node4");

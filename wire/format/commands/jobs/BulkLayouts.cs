@@ -15,7 +15,7 @@ internal static class StartBulkOperationLayout
         output.WriteString(command.Id);
         output.WriteByte((byte)command.Change.Kind);
         output.WriteString(command.Change.Queue);
-        output.WriteVarint64(command.Change.OverMs);
+        output.WriteVarint64(command.Change.SpreadMs);
         output.WriteBool(command.Change.IsForced);
         output.WriteString(command.Scope.Queue);
         output.WriteUInt16(command.Scope.States);
@@ -58,7 +58,7 @@ internal static class BulkStepLayout
             output.WriteVarint64(run);
         }
 
-        output.WriteBytes(command.Place.Span);
+        output.WriteBytes(command.Cursor.Span);
     }
 
     public static BulkStep Read(ref ByteReader input)

@@ -16,15 +16,15 @@ internal static class NewJobLayout
     private const int DueIsDelay = 1;
     private const int IsFollowUp = 1 << 1;
     private const int IsOfSchedule = 1 << 2;
-    private const int IsOfBatch = 1 << 3;
-    private const int FlagsInUse = DueIsDelay | IsFollowUp | IsOfSchedule | IsOfBatch;
+    private const int IsForBatch = 1 << 3;
+    private const int FlagsInUse = DueIsDelay | IsFollowUp | IsOfSchedule | IsForBatch;
 
     public static void Write(IBufferWriter<byte> output, in NewJob job, int queues)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThanOrEqual((uint)job.Queue, (uint)queues, nameof(job.Queue));
 
         output.WriteByte((byte)((job.DueIsDelay ? DueIsDelay : 0) | (job.Follows is null ? 0 : IsFollowUp)
-            | (job.Schedule.IsEmpty ? 0 : IsOfSchedule) | (job.Batch.IsEmpty ? 0 : IsOfBatch)));
+            | (job.Schedule.IsEmpty ? 0 : IsOfSchedule) | (job.Batch.IsEmpty ? 0 : IsForBatch)));
         output.WriteBytes(job.Id.Span);
         output.WriteUInt64(job.ContentHash);
         output.WriteVarint32(job.Queue);
@@ -64,7 +64,7 @@ internal static class NewJobLayout
             Spec = JobSpecLayout.Read(ref input),
             Follows = (flags & IsFollowUp) != 0 ? ReadFollowUp(ref input) : null,
             Schedule = (flags & IsOfSchedule) != 0 ? input.ReadBytes("schedule") : default,
-            Batch = (flags & IsOfBatch) != 0 ? input.ReadBytes("batch") : default,
+            Batch = (flags & IsForBatch) != 0 ? input.ReadBytes("batch") : default,
         };
     }
 

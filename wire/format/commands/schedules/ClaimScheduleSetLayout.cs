@@ -16,9 +16,9 @@ internal static class ClaimScheduleSetLayout
         output.WriteString(command.Build);
         output.WriteInt64(command.Owner);
         output.WriteInt64(command.Process);
-        output.WriteBool(command.IsGoodbye);
-        output.WriteVarint32(command.Remember.Length);
-        foreach (var number in command.Remember)
+        output.WriteBool(command.IsStopping);
+        output.WriteVarint32(command.State.Length);
+        foreach (var number in command.State)
         {
             output.WriteInt64(number);
         }
@@ -31,12 +31,12 @@ internal static class ClaimScheduleSetLayout
         {
             Owner = input.ReadInt64("owner"),
             Process = input.ReadInt64("process"),
-            IsGoodbye = input.ReadBool("goodbye"),
-            Remember = new long[input.ReadCount(sizeof(long), "remember")],
+            IsStopping = input.ReadBool("goodbye"),
+            State = new long[input.ReadCount(sizeof(long), "remember")],
         };
-        for (var i = 0; i < claim.Remember.Length; i++)
+        for (var i = 0; i < claim.State.Length; i++)
         {
-            claim.Remember[i] = input.ReadInt64("number");
+            claim.State[i] = input.ReadInt64("number");
         }
 
         return claim;

@@ -25,7 +25,7 @@ internal static class CommandText
         ChangeSchedules change => $"{change.Change} of schedules {Join(change.Names.Select(Text))}",
         PlanOccurrences next => $"next occurrences: {Join(next.Steps.Select(Of))}",
         DeleteJobs delete => $"delete: {Join(delete.Jobs.Select(job => Text(job.Id)))}",
-        BulkStep step => $"step {step.Step} of change {step.Change}: {Join(step.Runs)}, {step.Place.Length} bytes",
+        BulkStep step => $"step {step.Step} of change {step.Change}: {Join(step.Runs)}, {step.Cursor.Length} bytes",
         MoveJobs move => $"move to {move.Queue}: {Join(move.Jobs.Select(job => Text(job.Id)))}",
         _ => command.ToString(),
     };

@@ -65,11 +65,11 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
     {
         var first = Next(clockMs, [queue]);
         var count = random.Next(9) == 0 ? random.Next(1, 600) : random.Next(1, 40);
-        var (hashes, later) = (new byte[count * JobBlock.HashBytes], new byte[count * JobBlock.LaterBytes]);
+        var (hashes, later) = (new byte[count * JobBlock.HashBytes], new byte[count * JobBlock.DueOffsetBytes]);
         random.NextBytes(hashes);
         for (var i = 0; i < count && random.Next(2) == 0; i++)
         {
-            BitConverter.TryWriteBytes(later.AsSpan(i * JobBlock.LaterBytes), random.Next(90_000));
+            BitConverter.TryWriteBytes(later.AsSpan(i * JobBlock.DueOffsetBytes), random.Next(90_000));
         }
 
         var (lengths, bodies) = (new ushort[count], new ArrayBufferWriter<byte>());
@@ -89,7 +89,7 @@ internal sealed class JobSpecGenerator(Random random, int ids, int bytesMax)
             DueIsDelay = first.DueIsDelay,
             Spec = first.Spec with { Unique = null, Body = common },
             Hashes = hashes,
-            Later = random.Next(2) == 0 ? later : default(ReadOnlyMemory<byte>),
+            DueOffsets = random.Next(2) == 0 ? later : default(ReadOnlyMemory<byte>),
             Lengths = MemoryMarshal.AsBytes(lengths.AsSpan()).ToArray(),
             Bodies = bodies.WrittenMemory,
         };

@@ -29,7 +29,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         {
             Owner = random.Next(9) / 4,
             Process = random.Next(3),
-            IsGoodbye = random.Next(3) == 0,
+            IsStopping = random.Next(3) == 0,
         },
         4 when random.Next(4) == 0 => new InstallTimeZoneData($"{random.Next(3)}", new byte[] { 1, 2 }),
         4 when random.Next(2) == 0 => new InstallTimeZoneData("parts", new byte[] { 3 })
@@ -106,7 +106,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
         var replacesMs = schedule.Armed.Count > 0 && random.Next(5) == 0 ? schedule.Armed[0].FireTimeMs : (long?)null;
         var lastMs = replacesMs is { } armedMs && !schedule.Moves
             ? Math.Min(armedMs - 1, state.ClockMs)
-            : schedule.KnownMs;
+            : schedule.PlannedUntilMs;
         lastMs -= isStale ? 1 : 0;
         SkippedOccurrences? skipped = null;
         if (random.Next(4) == 0 && state.ClockMs > lastMs + 1)

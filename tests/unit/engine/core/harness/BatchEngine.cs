@@ -22,7 +22,8 @@ internal sealed class BatchEngine : IDisposable
     public BatchView? Batch => Engine.Batches.Find(1, "b");
 
     /// <summary>The batch follow-ups triggered so far, in order.</summary>
-    public FollowUpKind[] Callbacks => [.. _owed.Where(static owed => owed.IsOfBatch).Select(static owed => owed.Kind)];
+    public FollowUpKind[] Callbacks =>
+        [.. _owed.Where(static owed => owed.IsForBatch).Select(static owed => owed.Kind)];
 
     /// <summary>Applies each command in a separate entry and returns the last result.</summary>
     public ResultCode Apply(string commands)

@@ -101,10 +101,10 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
     private void CheckRunsOf(ModelSchedule schedule)
     {
         var listed = new List<long>();
-        for (var number = engine.Schedules.NewestEndOf(schedule.Seq); number > 0;)
+        for (var number = engine.Schedules.NewestOutcomeOf(schedule.Seq); number > 0;)
         {
             listed.Add(EndOf(number).Seq);
-            var back = EndOf(number).Back;
+            var back = EndOf(number).PreviousDistance;
             number = back == 0 ? 0 : number - back;
         }
 
@@ -123,7 +123,7 @@ internal sealed class HistoryChecks(JobEngine engine, ModelState state, InMemory
     private OutcomeRef EndOf(long number)
     {
         var page = OutcomePage.PageOf(number);
-        var ends = page < store.Pages.Count ? store.Pages[(int)page].Ends! : engine.History.NewestEnds();
+        var ends = page < store.Pages.Count ? store.Pages[(int)page].Outcomes! : engine.History.NewestOutcomes();
         return ends[number - OutcomePage.FirstOf(page)];
     }
 

@@ -97,7 +97,7 @@ internal sealed class ModelCheckedEngine : IDisposable
     public void RestoreAsNewCluster()
     {
         Restart();
-        Engine.ContinueAs(new Guid(4, 5, 6, new byte[8]), Genesis.EpochUnixMs, isPaused: false);
+        Engine.RestoreAsNewCluster(new Guid(4, 5, 6, new byte[8]), Genesis.EpochUnixMs, isPaused: false);
         Restart();
         State.LastSeq = RestoredLastSeq;
         foreach (var session in State.Sessions.Values)

@@ -26,7 +26,7 @@ internal sealed class NearLimitEngine : IDisposable
 
     public long WheelTickets => Runs.Wheel.Count;
 
-    public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(Part<ReadyRuns>("_ready"), "_lines").Count;
+    public int ReadyLines => Hidden<PagedTable<SubqueueRow>>(Part<ReadyRuns>("_ready"), "_subqueues").Count;
 
     public long ClockMs { get; set; }
 
@@ -117,7 +117,7 @@ internal sealed class NearLimitEngine : IDisposable
     /// <summary>Simulates a hash collision between the keys of the first two keyed runs.</summary>
     public void MakeKeysCollide()
     {
-        Runs.Sides[1].Terms.Key = Runs.Sides[0].Terms.Key;
+        Runs.OptionRows[1].Options.Key = Runs.OptionRows[0].Options.Key;
     }
 
     public Result Apply(params Command[] commands)
@@ -192,11 +192,12 @@ internal sealed class NearLimitEngine : IDisposable
             Apply(new StepTime(ClockMs + aheadMs));
             var late = new PlannedOccurrence(ClockMs + aheadMs, ClockMs + aheadMs, OccurrenceKind.Late);
             Apply(new PlanOccurrences(
-                [new ScheduleStep(seq, seq, _engine.Schedules.Find(seq)!.KnownMs, null, [late], IsLast: false)]));
+                [new ScheduleStep(
+                    seq, seq, _engine.Schedules.Find(seq)!.PlannedUntilMs, null, [late], IsLast: false)]));
             Apply(new RewindTime(aheadMs, _engine.Clock.Rewinds));
         }
 
-        return _engine.Planning.NeededOccurrences(1)[0].Passed.Count;
+        return _engine.Planning.ListUnplanned(1)[0].FiredRanges.Count;
     }
 
     public void Dispose()

@@ -126,7 +126,7 @@ internal static class ScenarioLanguage
         {
             Owner = settings.Number("owner", 0),
             Process = settings.Number("process", 0),
-            IsGoodbye = isGoodbye,
+            IsStopping = isGoodbye,
         };
 
     private static CreateToken LogIn(string[] names, Settings settings) =>
@@ -269,7 +269,7 @@ internal static class ScenarioLanguage
         return new ScheduleStep(
             view.Seq,
             view.Revision,
-            settings.Number("after", view.KnownMs),
+            settings.Number("after", view.PlannedUntilMs),
             skipped is null ? null : new SkippedOccurrences(skipped[0], skipped[1], (int)skipped[2], IsAtLeast: false),
             [.. names.Where(name => char.IsAsciiDigit(name[0])).Select(name => Occurrence(name, kind))],
             names.Contains("last"))

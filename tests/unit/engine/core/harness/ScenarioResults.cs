@@ -45,13 +45,13 @@ internal static class ScenarioResults
         var armed = view.Armed.Count == 0 ? "nothing" : string.Join(" and ", view.Armed.Select(next => next.DueMs));
         var late = view.LateSinceMs is { } sinceMs ? $", late since {sinceMs}" : "";
         Write(text, [
-            $"known to {view.KnownMs}, next {armed}, {view.Runs.Count} running, {view.Waiting} waiting{late}"]);
-        Write(text, engine.Engine.Planning.NeededOccurrences(int.MaxValue)
+            $"known to {view.PlannedUntilMs}, next {armed}, {view.Runs.Count} running, {view.Waiting} waiting{late}"]);
+        Write(text, engine.Engine.Planning.ListUnplanned(int.MaxValue)
             .Where(needed => needed.Schedule == view.Seq && view.HasFixedDelay)
             .Select(static needed => $"needs a plan; the last run finished at {needed.FinishedMs}"));
-        Write(text, engine.Engine.Planning.NeededOccurrences(int.MaxValue)
+        Write(text, engine.Engine.Planning.ListUnplanned(int.MaxValue)
             .Where(needed => needed.Schedule == view.Seq)
-            .SelectMany(static needed => needed.Passed)
+            .SelectMany(static needed => needed.FiredRanges)
             .Select(static range => $"passes over {range.FromMs} to {range.ToMs}"));
         Write(text, view.RecentRuns.Reverse().Select(line =>
             $"{(line.Count == 1 ? $"{line.FirstMs}" : $"{line.FirstMs} to {line.LastMs}, {line.Count} occurrences")}: "

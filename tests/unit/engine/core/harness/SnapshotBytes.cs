@@ -46,7 +46,7 @@ internal sealed class SnapshotBytes
         {
             foreach (var (section, content) in _sections)
             {
-                check.ReadSection(section, Blocks.Of(content), isCheck: true);
+                check.ReadSection(section, Blocks.Of(content), verifyOnly: true);
             }
         }
 

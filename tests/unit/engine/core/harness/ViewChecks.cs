@@ -42,8 +42,8 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         {
             var view = engine.Batches.Find(batch.Number);
             var (members, dead) = (new List<long>(), new List<long>());
-            engine.Batches.ListMembers(batch.Number, 0, isDead: false, int.MaxValue, members);
-            engine.Batches.ListMembers(batch.Number, 0, isDead: true, int.MaxValue, dead);
+            engine.Batches.ListJobs(batch.Number, 0, isDead: false, int.MaxValue, members);
+            engine.Batches.ListJobs(batch.Number, 0, isDead: true, int.MaxValue, dead);
             var runs = batch.Members.OrderBy(static run => run.Seq).ToArray();
             var isAsKnown = view is not null
                 && (view.HasFailed, view.IsAccepted) == (batch.HasFailed, batch.IsAccepted)
@@ -143,7 +143,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         Require(engine.Schedules.Find(schedule.Seq) is not null, $"The engine does not know {schedule}.");
         var view = engine.Schedules.Find(schedule.Seq)!;
         var isAsKnown = view.Revision == schedule.Revision
-            && view.KnownMs == schedule.KnownMs
+            && view.PlannedUntilMs == schedule.PlannedUntilMs
             && view.IsPaused == schedule.IsPaused
             && view.Note == schedule.Note
             && view.IsExhausted == schedule.IsExhausted
@@ -151,7 +151,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
             && view.RunsLeft == schedule.RunsLeft
             && (view.SucceededMs, view.FailedMs) == (schedule.SucceededMs, schedule.FailedMs)
             && view.FinishedMs == schedule.FinishedMs
-            && view.UsualRunMs == schedule.UsualRunMs
+            && view.TypicalRunMs == schedule.TypicalRunMs
             && view.LateSinceMs == schedule.LateSinceMs(state.ClockMs)
             && view.Runs.SequenceEqual(schedule.Running.Keys)
             && view.Armed.Select(static armed => (armed.FireTimeMs, armed.DueMs))
@@ -161,18 +161,18 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         Require(
             view.RecentRuns.SequenceEqual(recent),
             $"{schedule}: [{string.Join(" ", view.RecentRuns)}] was written down, not [{string.Join(" ", recent)}].");
-        var needed = engine.Planning.NeededOccurrences(int.MaxValue)
+        var needed = engine.Planning.ListUnplanned(int.MaxValue)
             .Where(needed => needed.Schedule == schedule.Seq).ToList();
         Require(needed.Count == (schedule.NeedsOccurrences ? 1 : 0), $"Is {schedule} on the list?");
         Require(needed.All(one => one.MovedAfterMs == schedule.MovedAfterMs), $"{schedule} has another start.");
         Require(
-            needed.All(one => (one.SplitMs, one.HasFirstTimes) == (schedule.SplitMs, schedule.HasFirstTimes)),
+            needed.All(one => (one.SplitMs, one.IsFirstDefinition) == (schedule.SplitMs, schedule.IsFirstDefinition)),
             $"{schedule} would be settled differently.");
         Require(needed.All(one => one.MissedDueMs == schedule.MissedDueMs), $"{schedule} has lost its pace.");
         Require(
-            needed.All(one => one.Passed.Select(static range => (range.FromMs, range.ToMs))
-                .SequenceEqual(schedule.Passed.Where(range => range.ToMs > schedule.KnownMs))),
-            $"{schedule} passes over [{string.Join(" ", needed.SelectMany(static one => one.Passed))}].");
+            needed.All(one => one.FiredRanges.Select(static range => (range.FromMs, range.ToMs))
+                .SequenceEqual(schedule.Passed.Where(range => range.ToMs > schedule.PlannedUntilMs))),
+            $"{schedule} passes over [{string.Join(" ", needed.SelectMany(static one => one.FiredRanges))}].");
         Require(engine.History.NeedsJob(schedule.Revision), $"{schedule} needs its record.");
     }
 

@@ -57,7 +57,7 @@ public sealed class BulkTableTests : IDisposable
     private ResultCode CancelBatch(string name)
     {
         var opened = _engine.Apply(0, new OpenBatch("default", new NewJob { Id = Encoding.UTF8.GetBytes(name) }));
-        var cancel = StartBulkOperation.CancelOf("default", _engine.Engine.Batches.Find(opened[0].Number)!);
+        var cancel = StartBulkOperation.ForBatchCancellation("default", _engine.Engine.Batches.Find(opened[0].Number)!);
         return _engine.Apply(0, new CloseBatch("default", name) { Cancel = cancel })[0].Code;
     }
 }

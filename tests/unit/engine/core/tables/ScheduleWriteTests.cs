@@ -48,7 +48,7 @@ public sealed class ScheduleWriteTests : IDisposable
 
         Assert.Equal(
             [Occurrences, .. Enumerable.Repeat(2L, Schedules - 1)],
-            schedules.Select(schedule => _engine.Engine.Schedules.Find(schedule)!.KnownMs));
+            schedules.Select(schedule => _engine.Engine.Schedules.Find(schedule)!.PlannedUntilMs));
     }
 
     private ItemResult[] Put(NewJob job)

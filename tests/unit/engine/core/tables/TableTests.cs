@@ -67,9 +67,9 @@ public sealed class TableTests
         using var index = new SeqIndex();
         for (var key = 1L; key <= 1_000_000; key++)
         {
-            var moved = index.PlacesMoved;
+            var moved = index.BucketsMigrated;
             index.Add(key, 1);
-            Assert.InRange(index.PlacesMoved - moved, 0, 16);
+            Assert.InRange(index.BucketsMigrated - moved, 0, 16);
         }
     }
 
@@ -244,7 +244,7 @@ public sealed class TableTests
             else
             {
                 var policy = new RunPolicy(random.Next(1, 4), random.Next(1, 4), 10);
-                Assert.True(table.TryTake(1, policy, out var number));
+                Assert.True(table.TryAcquire(1, policy, out var number));
                 held.Add((policy, number));
             }
 
@@ -259,12 +259,12 @@ public sealed class TableTests
         var table = new PolicyTable();
         for (var backoff = 1; backoff <= Limits.PoliciesMax; backoff++)
         {
-            Assert.True(table.TryTake(1, new RunPolicy(1, backoff, backoff), out _));
+            Assert.True(table.TryAcquire(1, new RunPolicy(1, backoff, backoff), out _));
         }
 
-        Assert.False(table.TryTake(1, new RunPolicy(2, 1, 1), out _));
-        Assert.True(table.TryTake(1, new RunPolicy(1, 1, 1), out _));
-        Assert.True(table.TryTake(2, new RunPolicy(2, 1, 1), out _));
+        Assert.False(table.TryAcquire(1, new RunPolicy(2, 1, 1), out _));
+        Assert.True(table.TryAcquire(1, new RunPolicy(1, 1, 1), out _));
+        Assert.True(table.TryAcquire(2, new RunPolicy(2, 1, 1), out _));
     }
 
     [Fact]

@@ -3,19 +3,20 @@ namespace Sched.Engine;
 /// <summary>Explains which queue setting blocks a ready run from being leased.</summary>
 internal sealed partial class ReadyRuns
 {
-    public BlockedRun HoldOf(QueueState queue, long seq) => PeekOrder(KeyNumberOf(seq)) switch
+    public BlockedRun BlockerOf(QueueState queue, long seq) => PeekOrder(KeyNumberOf(seq)) switch
     {
         var order when order.NextFollowUp == seq => new BlockedRun(BlockReason.KeyOrder) { Head = order.FollowUp },
-        { First: > 0 } order when order.First != seq => HoldOf(in order),
-        _ when runs.Successions.TryFindOlder(seq, out var takeover) && takeover.MustWait =>
+        { First: > 0 } order when order.First != seq => BlockerOf(in order),
+        _ when runs.KeyTakeovers.TryFindOlder(seq, out var takeover) && takeover.MustWait =>
             new BlockedRun(BlockReason.KeyOrder) { Head = takeover.Older },
-        _ => HoldOfKey(queue, KeyNumberOf(seq)),
+        _ => BlockerOfKey(queue, KeyNumberOf(seq)),
     };
 
     /// <summary>The number of a live run's fairness key; 0 if it has no key.</summary>
-    public long KeyNumberOf(long seq) => runs.TryGetSide(seq, out var side) ? runs.Sides.Peek(side).Terms.Key : 0;
+    public long KeyNumberOf(long seq) =>
+        runs.TryGetOptionSlot(seq, out var optionSlot) ? runs.OptionRows.Peek(optionSlot).Options.Key : 0;
 
-    public BlockedRun HoldOfKey(QueueState queue, long number)
+    public BlockedRun BlockerOfKey(QueueState queue, long number)
     {
         var limits = queue.Limits;
         if (queue.IsPaused)
@@ -33,18 +34,18 @@ internal sealed partial class ReadyRuns
             return new BlockedRun(BlockReason.QueueRate) { UntilMs = queue.ThrottledUntilMs + entry.SteppedMs };
         }
 
-        return TryFindKey(queue, number, out var key) ? HoldOf(limits.PerKey, in key) : default;
+        return TryFindKey(queue, number, out var key) ? BlockerOf(limits.PerKey, in key) : default;
     }
 
-    private static BlockedRun HoldOf(in OrderedKeyRow order) => order.IsBlocked
+    private static BlockedRun BlockerOf(in OrderedKeyRow order) => order.IsBlocked
         ? new BlockedRun(BlockReason.KeyBlocked) { Head = order.Head }
         : new BlockedRun(BlockReason.KeyOrder) { Head = order.First };
 
-    private BlockedRun HoldOf(RunLimit limit, in KeyRow key) =>
-        key.Ready == 0 && PeekOrder(key.Number) is { Behind: > 0 } order ? HoldOf(in order)
+    private BlockedRun BlockerOf(RunLimit limit, in KeyRow key) =>
+        key.Ready == 0 && PeekOrder(key.Number) is { Behind: > 0 } order ? BlockerOf(in order)
         : !limit.HasCapacityFor(key.Leased) ? new BlockedRun(BlockReason.MaxConcurrencyPerKey) { Leased = key.Leased }
-        : !key.Gate.Allows(limit.Rate, entry.SteadyMs)
-            ? new BlockedRun(BlockReason.KeyRate) { UntilMs = key.Gate.OpensMs(limit.Rate) + entry.SteppedMs }
+        : !key.Limiter.Allows(limit.Rate, entry.SteadyMs)
+            ? new BlockedRun(BlockReason.KeyRate) { UntilMs = key.Limiter.NextAllowedMs(limit.Rate) + entry.SteppedMs }
         : default;
 
     // Finds the row of a fairness key. Unlike KeyOf, it never creates the row or modifies a run.
