@@ -20,8 +20,8 @@ internal static class RequiredSecrets
         ];
         return needs.Length == 0 ? null : string.Join(' ', needs)
             + " If the nodes have another secret, add this one as the second line of their secret file until "
-            + "SETTING_UNREADABLE resolves, or configure the settings again. A fingerprint is the start of: "
-            + "head -1 SECRET-FILE | sha256sum";
+            + "SETTING_UNREADABLE resolves. If it has leaked, configure the settings again instead. A fingerprint is "
+            + "the start of: head -1 SECRET-FILE | sha256sum";
     }
 
     private static string ListOf(string[] names) => string.Join(", ", names.Take(NamesMax))

@@ -213,7 +213,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
     /// <remarks>
     /// The message gives the settings and the secret's fingerprint, which is the start of <c>head -1 SECRET-FILE |
     /// sha256sum</c>. Add that secret as the second line of each node's <c>--secret-file</c>, and remove it when the
-    /// alert has resolved. If the secret is lost, configure the settings again.
+    /// alert has resolved. It grants full control meanwhile. If it has leaked or is lost, configure the settings again
+    /// instead.
     /// </remarks>
     public const string SettingUnreadable = "SETTING_UNREADABLE";
 
