@@ -24,7 +24,7 @@ internal sealed partial class ClusterEndpoint
     public override async Task Backup(
         BackupRequest request, IServerStreamWriter<BackupChunk> responseStream, ServerCallContext context)
     {
-        ThrowIf(status.IsWaitingToJoin ? Outside(node.Settings.Name) : null);
+        ThrowIf(status.IsWaitingToJoin ? WaitingToJoin(node.Settings.Name) : null);
         var log = raft ?? throw new NotSupportedException("A log in memory cannot be backed up.");
         var index = await StepAsync(context.CancellationToken, Caller.Of(context).Text);
         await log.WaitForAppliedAsync(index, context.CancellationToken);

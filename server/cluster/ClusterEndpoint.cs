@@ -44,7 +44,7 @@ internal sealed partial class ClusterEndpoint(
     public override async Task<V1.Cluster> GetCluster(GetClusterRequest request, ServerCallContext context)
     {
         // A node that is not in a cluster has nothing to report. The caller can try other nodes.
-        ThrowIf(status.IsWaitingToJoin ? Outside(node.Settings.Name) : null);
+        ThrowIf(status.IsWaitingToJoin ? WaitingToJoin(node.Settings.Name) : null);
         var leader = await route.FindServingLeaderAsync(context.CancellationToken);
         var (isBootstrapped, id, epoch, clock, live, sessions, level, next) = node.Host.Read(static engine => (
             engine.IsBootstrapped, engine.ClusterId, engine.EpochUnixMs, engine.Clock.NowMs, engine.Runs.LiveCount,

@@ -186,7 +186,7 @@ internal sealed class LeaderRoute : IDisposable
         ];
         return _status switch
         {
-            { IsWaitingToJoin: true } => ApiErrors.Outside(name),
+            { IsWaitingToJoin: true } => ApiErrors.WaitingToJoin(name),
             { OldClusterMember: { } old } => ApiErrors.WaitsForOldCluster(name, old),
             { Stall: { } error } => error,
             { Disk.IsHung: true } => ApiErrors.DiskHung(name),

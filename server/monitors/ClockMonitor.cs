@@ -146,7 +146,7 @@ internal sealed class ClockMonitor(Replica node, NodeStatus status, PeerTable pe
     private DateTimeOffset ToWallTime(long offset) => DateTimeOffset.UnixEpoch.AddTicks(offset + node.Time.BootTicks());
 
     private string FormatSample(ClockSample clock) =>
-        $"{clock.Name} {(clock.Offset is { } offset ? Clock(At(offset)) : "is unknown")}";
+        $"{clock.Name} {(clock.Offset is { } offset ? Clock(ToWallTime(offset)) : "is unknown")}";
 
     private static string Describe(string name, long error) =>
         $"{name}'s is {FormatDuration(new TimeSpan(Math.Abs(error)))} {(error > 0 ? "ahead of" : "behind")}";

@@ -81,7 +81,7 @@ internal static class ApiErrors
         $"The restored node '{name}' does not start while '{old}' runs in another cluster, because jobs would run in "
         + "both. Stop all old nodes and empty their directories.");
 
-    public static ApiError Outside(string name) => new(
+    public static ApiError WaitingToJoin(string name) => new(
         StatusCode.Unavailable, ErrorReason.NoLeader,
         $"Node '{name}' does not belong to a cluster. Use another node, or add this one: schedctl cluster add.");
 

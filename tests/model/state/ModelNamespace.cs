@@ -61,7 +61,7 @@ internal sealed class ModelNamespace(string name)
 
     public void SetLimits(NamespaceLimits limits, long nowMs)
     {
-        Limits = limits.Over(Limits);
+        Limits = limits.WithDefaults(Limits);
         if (limits.SubmitsPerSecond > 0)
         {
             var count = (int)limits.SubmitsPerSecond;
