@@ -88,10 +88,10 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
                 fillers[await cluster.FindLeaderAsync(CancellationToken.None)], client, traffic, receiver);
             await filled.CancelAsync();
 
-            // A node that starts on a full disk cannot load the channels.
-            var notifiers = fillers.Count - (await supervising ? 1 : 0);
-            await FillAllAsync([.. fillers.Values], notifiers, client, receiver);
-            await ReadPagesAsync(cluster, clusterId);
+            // A node that starts on a full disk loads no state, so it knows neither channels nor API tokens.
+            var loaded = cluster.Nodes.Except(await supervising ? [first] : []).ToList();
+            await FillAllAsync([.. fillers.Values], loaded.Count, client, receiver);
+            await ReadPagesAsync(cluster, loaded, clusterId);
 
             // A start on a full disk must wait for space, and leave files from which the node can start later.
             await cluster.Nodes[0].KillAsync();
@@ -163,7 +163,7 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
             () => Array.TrueForAll(fillers, static filler => filler.IsFull()), Timeout));
     }
 
-    private async Task ReadPagesAsync(ProductionCluster cluster, Guid clusterId)
+    private async Task ReadPagesAsync(ProductionCluster cluster, List<ProductionNode> loaded, Guid clusterId)
     {
         // The dashboard accepts an API token in place of a login.
         using var http = new HttpClient();
@@ -171,7 +171,11 @@ internal sealed class DiskFullSuite(string schedd, int imageMb, int reserveMb, i
         foreach (var node in cluster.Nodes)
         {
             var page = $"http://127.0.0.1:{node.HttpPort}";
-            await NoteAsync($"the dashboard of {node.Name} does not show the cause", ShowsCauseAsync(http, page));
+            if (loaded.Contains(node))
+            {
+                await NoteAsync($"the dashboard of {node.Name} does not show the cause", ShowsCauseAsync(http, page));
+            }
+
             await NoteAsync(
                 $"the health check of {node.Name} does not show the cause",
                 ShowsCauseAsync(http, $"{page}/health/ready"));

@@ -154,7 +154,8 @@ public sealed class SecretRotationTests
 
     private static async Task<string> BackUpAsync(ScheddCluster cluster)
     {
-        using var client = new SchedClient(new SchedClientOptions { Endpoints = [$"http://{cluster.Nodes[^1].Address}"] });
+        var endpoint = $"http://{cluster.Nodes[^1].Address}";
+        using var client = new SchedClient(new SchedClientOptions { Endpoints = [endpoint] });
         await using var file = File.Create(cluster.PathOf("backup"));
         await client.Admin.BackupAsync(file, Stop);
         return file.Name;

@@ -64,7 +64,8 @@ public sealed class ApiErrorTests
     public void A_quota_error_includes_the_limit_and_the_command_that_raises_it(
         ResultCode code, string limit, string text)
     {
-        var limits = new NamespaceLimits(Jobs: 7, PayloadBytes: 8, SubmitsPerSecond: 9).WithDefaults(NamespaceLimits.Default);
+        var limits = new NamespaceLimits(Jobs: 7, PayloadBytes: 8, SubmitsPerSecond: 9)
+            .WithDefaults(NamespaceLimits.Default);
 
         var info = new NamespaceErrors("shop", () => limits).Of(code, "it", "it")!;
 

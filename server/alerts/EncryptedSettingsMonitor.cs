@@ -1,13 +1,14 @@
 using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Leader;
+using Sched.Server.Auth;
 using Sched.Server.Health;
 using Sched.Server.Membership;
 using Sched.Server.Peers;
 using Sched.Server.Platform;
 using Sched.Server.Tls;
 
-namespace Sched.Server.Auth;
+namespace Sched.Server.Alerts;
 
 /// <summary>
 /// Re-encrypts the <see cref="EncryptedSettings"/> with the current cluster secret, and raises an alert for settings
