@@ -132,7 +132,7 @@ public sealed class OperationsTests(SchedMachines machines, ITestOutputHelper ou
     [Fact]
     public async Task A_node_that_lost_its_disk_is_replaced_with_the_suggested_command()
     {
-        var replace = Scripts("Replace a node")[^2];
+        var replace = Scripts("Replace a node")[1];
         await machines[2].RunAsync(StartEmpty);
 
         var alert = await machines[1].RunAsync(

@@ -176,8 +176,9 @@ public sealed class RestoreTests : IDisposable
         await AckAsync(api, "requeued", "{'fail':'no'}");
         await MustRunAsync(
             node, "schedule", "put", "s", "--cron", "@yearly", "--type", "t", "--queue", "s", "--max-age", "1h");
-        await PutScheduleAsync(node, "paused", "1s");
+        await PutScheduleAsync(node, "paused", "1000h");
         await MustRunAsync(node, "schedule", "pause", "paused");
+        await PutScheduleAsync(node, "paused", "1s");
         await MustRunAsync(node, "backup", Backup);
         node.Process.Kill();
         await File.WriteAllTextAsync(_cluster.PathOf("clock"), "7200", Cancellation);
@@ -268,6 +269,7 @@ public sealed class RestoreTests : IDisposable
     {
         var node = _cluster[number];
         node.Start(SettingsOf(node));
+        await node.Process.LogsAsync(LogEvent.WaitingToBeAdded);
         await MustRunAsync(_cluster[0], "cluster", "add", node.Membership);
         await ServesAsync(node);
         return node;

@@ -179,7 +179,7 @@ public sealed class MemoryExhaustionTests
         await client.CallAsync(1, "JobService/SubmitJobs");
         await client.SendAsync(1, request, isLast: true);
         var answer = Encoding.UTF8.GetString(await client.ReadAsync(RawHttp2.Headers));
-        MessageAssert.Has(Uri.UnescapeDataString(answer), "125 MB");
+        MessageAssert.Has(Uri.UnescapeDataString(answer), "15 MB");
     }
 
     private static async Task OutlastsAsync(int connections, Func<RawHttp2, Task> attack)

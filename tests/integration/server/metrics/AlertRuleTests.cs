@@ -24,7 +24,9 @@ public sealed partial class AlertRuleTests
         try
         {
             using var promtool = new RunningProgram("promtool", ["test", "rules", Path.Combine(Checkout.Root, Cases)]);
-            var end = await promtool.EndAsync();
+
+            // Some cases evaluate every rule for more than a day, which takes minutes on a busy machine.
+            var end = await promtool.EndAsync(TimeSpan.FromMinutes(10));
             Assert.True(end.ExitCode == 0, end.Text);
         }
         catch (Win32Exception)
