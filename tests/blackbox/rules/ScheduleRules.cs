@@ -41,7 +41,14 @@ internal static class ScheduleRules
     // The condition of the guarantee: a new schedule's first run is due immediately, unless it adopts a run.
     private static bool IsRecreatedBetween(JobHistory earlier, JobHistory later, ScheduleHistory schedule) =>
         schedule.Changes.Zip(schedule.Changes.Skip(1)).Any(pair => pair.First.Kind == ScheduleChangeKind.Delete
-            && earlier.Final!.FinishedAt <= pair.Second.At && pair.Second.At <= later.Final!.SubmittedAt);
+            && EarliestFinishOf(earlier) <= pair.Second.At.ToDateTimeOffset()
+            && pair.Second.At <= later.Final!.SubmittedAt);
+
+    // Cancelling a dead run overwrites the time at which it first finished, which was after its last handler.
+    private static DateTimeOffset? EarliestFinishOf(JobHistory job) =>
+        job is { Final.State: JobState.Cancelled, Cancels.Count: > 0, Runs.Count: > 0 }
+            ? new[] { job.Runs.Max(static run => run.End), FinishedAt(job) }.Min()
+            : FinishedAt(job);
 
     private static bool IsRestored(string revision, ScheduleResult result, Call call, ScheduleHistory schedule)
     {
