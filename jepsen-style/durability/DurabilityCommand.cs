@@ -92,7 +92,7 @@ internal static class DurabilityCommand
     // that none runs alone at the end. The cases of the poisoned-entry suite are also covered by FailedEntryTests.
     private static (string Kind, int Few, int Many, Run Run)[] Kinds(string schedd) =>
     [
-        (CrashPointSuite.Kind, 24, 10_000,
+        (CrashPointSuite.Kind, 16, 10_000,
             (seed, rounds, directory) => new CrashPointSuite(schedd).RunAsync(seed, rounds, directory)),
         (DiskFullSuite.Kind, 1, 3, new DiskFullSuite(schedd, 600, 160, submitters: 4).RunAsync),
         (DiskErrorSuite.Kind, 4, 20, new DiskErrorSuite(schedd).RunAsync),

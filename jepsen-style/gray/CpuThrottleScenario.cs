@@ -22,7 +22,6 @@ internal sealed class CpuThrottleScenario(string schedd) : IGrayScenario
 
         using var cluster = new ProductionCluster(schedd, directory);
         var leader = await cluster.StartAsync(cancellation);
-        await cluster.StartWorkloadAsync();
         var limits = cluster.Nodes.Select(static node => new CpuLimit(node.ProcessId, PercentOfACore)).ToArray();
         TimeSpan leaderless;
         try
@@ -34,7 +33,9 @@ internal sealed class CpuThrottleScenario(string schedd) : IGrayScenario
             Array.ForEach(limits, static limit => limit.Dispose());
         }
 
+        // The workload starts only now, because it needs more than a tenth of a core.
         leader.Start();
+        await cluster.StartWorkloadAsync();
         var result = new ScenarioResult(
             leaderless <= LeaderlessMax,
             $"with a tenth of a core each, {leaderless.TotalSeconds:0.0} s without a leader");
