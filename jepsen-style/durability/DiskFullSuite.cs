@@ -9,7 +9,7 @@ namespace Sched.JepsenStyle.Durability;
 /// <summary>
 /// Fills the disks of one, two and then all three nodes, to the last byte. Submits must succeed while a majority has
 /// free space. After that, the nodes must report full disks, recover automatically once space is freed, and start again
-/// from the files that they wrote meanwhile. The first disk fills at once, so its node may exit because a write fails.
+/// from the files that they wrote while full. The first disk fills abruptly, so its node may exit on a failed write.
 /// </summary>
 /// <param name="schedd">The path of schedd.</param>
 /// <param name="imageMb">The size of each node's disk.</param>
