@@ -47,7 +47,7 @@ DEMO ?= jobs
 KILLS ?=
 TTL ?=
 # A demo needs few projects, so a fresh clone need not build the others first.
-DEMO_PROJECTS := jepsen-style $(if $(filter mail dashboard,$(DEMO)),tests/hooks) $(if $(filter mail,$(DEMO)),docs/samples/shop)
+DEMO_PROJECTS := jepsen-style $(if $(filter mail dashboard,$(DEMO)),tests/programs/hooks) $(if $(filter mail,$(DEMO)),docs/samples/shop)
 demo: sdk ## Run a demo: DEMO=jobs|mail|schedules|outage|restore|zombie|kills
 	@$(if $(BUILT),,for project in $(DEMO_PROJECTS); do \
 	  echo "Building $$project and the programs that it starts..."; \

@@ -58,7 +58,7 @@ internal sealed partial class AdaptiveElectionTimeout : IDisposable
         var adaptive = new AdaptiveElectionTimeout(
             options,
             () => cluster.Leader is not null,
-            () => !options.IsDiskHung()
+            () => !options.Host.IsDiskHung
                 && cluster.Members.Count(static it => it.Status == ClusterMemberStatus.Available)
                     > cluster.Members.Count / 2,
             factor =>

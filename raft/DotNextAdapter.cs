@@ -8,14 +8,30 @@ using DotNext.Net.Cluster.Consensus.Raft;
 namespace Sched.Raft;
 
 /// <summary>
-/// Works around two restrictions of the Raft library. First, its log interface has an internal setter, so the compiler
-/// does not let outside classes implement it. This type therefore emits a subclass of <see cref="DurableLog"/> at
-/// runtime that declares the interface. Second, the library does not expose which peer it is reading the log for, so
-/// this type finds the peer by reflection.
+/// All access to the non-public members of the Raft library. A node does not start if a timeout field is missing.
+/// <list type="bullet">
+/// <item>The log interface has an internal setter, so the compiler does not let outside classes implement it. This type
+/// emits a subclass of <see cref="DurableLog"/> at runtime that declares the interface.</item>
+/// <item>The library does not expose which peer it is reading the log for.</item>
+/// <item>The library sets its timeouts only once, in private fields.</item>
+/// </list>
 /// </summary>
 internal static class DotNextAdapter
 {
     private const BindingFlags NonPublicInstance = BindingFlags.NonPublic | BindingFlags.Instance;
+    private const string PeerFieldName = "member";
+
+    private static readonly FieldInfo TimeoutRangeField =
+        FindField<ElectionTimeout>(typeof(RaftCluster<RaftClusterMember>), "electionTimeoutProvider");
+
+    private static readonly FieldInfo CurrentTimeoutField =
+        FindField<int>(typeof(RaftCluster<RaftClusterMember>), "electionTimeout");
+
+    private static readonly FieldInfo HeartbeatThresholdField =
+        FindField<double>(typeof(RaftCluster<RaftClusterMember>), "heartbeatThreshold");
+
+    private static readonly FieldInfo RequestTimeoutField =
+        FindField<TimeSpan>(typeof(RaftClusterMember), "requestTimeout");
 
     private static readonly Type[] ParameterTypes =
         [typeof(string), typeof(ILogStateMachine), typeof(CurrentCheckpoints), typeof(RaftOptions)];
@@ -40,8 +56,32 @@ internal static class DotNextAdapter
     /// <summary>Returns the address of the peer for which the library reads entries.</summary>
     public static EndPoint AddressOf(object reader)
     {
-        var peer = reader as IPeer ?? reader.GetType().GetField("member", NonPublicInstance)?.GetValue(reader) as IPeer;
-        return peer?.EndPoint ?? throw new MissingFieldException(reader.GetType().FullName, "member");
+        var peer = reader as IPeer ?? FindPeerField(reader.GetType())?.GetValue(reader) as IPeer;
+        return peer?.EndPoint ?? throw new MissingFieldException(reader.GetType().FullName, PeerFieldName);
+    }
+
+    /// <summary>Returns the field in which a log reader of the library holds its peer; null if there is none.</summary>
+    public static FieldInfo? FindPeerField(Type reader) => reader.GetField(PeerFieldName, NonPublicInstance);
+
+    public static ElectionTimeout GetElectionTimeoutRange(RaftCluster cluster) =>
+        (ElectionTimeout)TimeoutRangeField.GetValue(cluster)!;
+
+    public static void SetElectionTimeoutRange(RaftCluster cluster, int lowerMs, int upperMs) =>
+        TimeoutRangeField.SetValue(cluster, new ElectionTimeout { LowerValue = lowerMs, UpperValue = upperMs });
+
+    public static void SetElectionTimeout(RaftCluster cluster, int milliseconds) =>
+        CurrentTimeoutField.SetValue(cluster, milliseconds);
+
+    public static void SetHeartbeatThreshold(RaftCluster cluster, double threshold) =>
+        HeartbeatThresholdField.SetValue(cluster, threshold);
+
+    public static void SetRequestTimeout(RaftClusterMember member, TimeSpan timeout) =>
+        RequestTimeoutField.SetValue(member, timeout);
+
+    private static FieldInfo FindField<T>(Type type, string name)
+    {
+        var field = type.GetField(name, NonPublicInstance);
+        return field?.FieldType == typeof(T) ? field : throw new MissingFieldException(type.FullName, name);
     }
 
     private static Type EmitSubclass()

@@ -72,7 +72,7 @@ public sealed partial class RaftNode
     private bool TryRemoveState(long bytes)
     {
         var stateBytes = _checkpoints.FilesOf(_checkpoints.Current.Latest).Sum(static file => file.Length);
-        if (bytes > stateBytes || !Log.TrySuspendAcks(_options.IsSavedByOthers))
+        if (bytes > stateBytes || !Log.TrySuspendAcks(_options.Peers.IsSavedByOthers))
         {
             return false;
         }
@@ -99,6 +99,6 @@ public sealed partial class RaftNode
         return requestedAt != long.MinValue
             && _options.Time.GetElapsedTime(requestedAt) < PinDuration
             && RetainedEntries < _options.RetainedEntriesMax
-            && _options.Space() > 0;
+            && _options.Host.AvailableDiskBytes > 0;
     }
 }

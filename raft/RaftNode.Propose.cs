@@ -90,7 +90,7 @@ public sealed partial class RaftNode
         _checkpointer?.TakeAsync(token) ?? Task.FromResult(LatestCheckpointIndex);
 
     private bool CanPropose(long term) =>
-        term == LeaderTerm && Volatile.Read(ref _proposalPauses) == 0 && !_options.IsDiskHung();
+        term == LeaderTerm && Volatile.Read(ref _proposalPauses) == 0 && !_options.Host.IsDiskHung;
 
     private void ThrowIfNotLeading(long term)
     {

@@ -176,8 +176,13 @@ internal sealed class NotifyCommands(GlobalOptions globals, CliEnvironment envir
         var remove = new Command("remove", "Removes a notification channel.") { _name };
         remove.SetAction(globals, environment, async (context, parsed, stop) =>
         {
-            await context.Alerts.DeleteNotificationChannelAsync(
-                new() { Name = parsed.GetValue(_name) }, cancellationToken: stop);
+            var name = parsed.GetValue(_name);
+            var response = await context.Alerts.DeleteNotificationChannelAsync(
+                new() { Name = name }, cancellationToken: stop);
+            if (!response.Existed)
+            {
+                await environment.Error.WriteLineAsync($"The notification channel '{name}' does not exist.");
+            }
         });
         return remove;
     }

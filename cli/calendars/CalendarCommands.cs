@@ -31,9 +31,10 @@ internal static class CalendarCommands
         delete.SetAction(globals, environment, async (context, parsed, stop) =>
         {
             var deleted = parsed.GetValue(name)!;
-            await context.CallAsync(context.Schedules.DeleteCalendarAsync(
+            var response = await context.CallAsync(context.Schedules.DeleteCalendarAsync(
                 new() { Namespace = context.RequestedNamespace, Name = deleted }, cancellationToken: stop));
-            context.Printer.Result(new JsonObject { ["name"] = deleted, ["result"] = "deleted" }, $"{deleted} deleted");
+            var result = response.Existed ? "deleted" : "not found";
+            context.Printer.Result(new JsonObject { ["name"] = deleted, ["result"] = result }, $"{deleted} {result}");
         });
         return new Command("calendar", "Manages the holidays and weekends on which schedules skip or move their runs.")
         {

@@ -61,6 +61,11 @@ internal sealed class DeleteCommand
         if (ConfirmationPrompt.IsNeeded(context, _yes, "the deletion"))
         {
             var found = await context.CallAsync(_delete(context, name, force, validateOnly: true, stop));
+            if (!found.Existed)
+            {
+                return Report(context, name, found);
+            }
+
             await context.Environment.Error.WriteLineAsync($"This will delete the {_what} '{name}'{Show(found)}.");
             if (!await ConfirmationPrompt.AskAsync(context, stop))
             {
@@ -68,7 +73,7 @@ internal sealed class DeleteCommand
             }
         }
 
-        await LongRunningOperation.FinishAsync(
+        var deletion = await LongRunningOperation.FinishAsync(
             () => _delete(context, name, force, validateOnly: false, stop),
             left =>
             {
@@ -79,7 +84,14 @@ internal sealed class DeleteCommand
             },
             context.Environment.Time,
             stop);
-        context.Printer.Result(new JsonObject { ["deleted"] = name }, $"The {_what} '{name}' was deleted.");
+        return Report(context, name, deletion);
+    }
+
+    private int Report(CommandContext context, string name, Deletion deletion)
+    {
+        context.Printer.Result(
+            new JsonObject { ["deleted"] = name, ["existed"] = deletion.Existed },
+            $"The {_what} '{name}' {(deletion.Existed ? "was deleted" : "does not exist")}.");
         return ExitCodes.Ok;
     }
 

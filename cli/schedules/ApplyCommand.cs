@@ -82,18 +82,20 @@ internal sealed class ApplyCommand
             missing = [];
         }
 
-        var rows = await PutAsync(context, manifest, missing, isDryRun, stop);
+        var applier = new ManifestApplier(context, isDryRun, context.Parsed.GetValue(_takeOver));
+        var rows = await PutAsync(context, applier, manifest, missing, isDryRun, stop);
 
         // Prune nothing if any schedule was rejected, because it may be the replacement for a schedule that would be
         // deleted.
         var isCorrect = rows.TrueForAll(static row => row.Error is null);
-        foreach (var space in gone.All.GroupBy(static schedule => schedule.Namespace))
+        foreach (var set in gone.All.GroupBy(static each => (each.Namespace, each.Set), static each => each.Schedule))
         {
-            rows.AddRange(!prunes
-                ? space.Select(static schedule => new Row(
-                    schedule.Namespace, "not in the file: left unchanged (--prune deletes it)",
-                    new ScheduleResult { Name = schedule.Name }))
-                : await PruneAsync(context, space, isCorrect, isDryRun, stop));
+            var (space, name) = set.Key;
+            var why = prunes ? "kept: correct the file first" : "not in the file: left unchanged (--prune deletes it)";
+            rows.AddRange(prunes && isCorrect
+                ? (await applier.PruneAsync(space, name, set.Select(static schedule => schedule.Name), stop))
+                    .Select(result => ToRow(space, result))
+                : set.Select(schedule => new Row(space, why, new ScheduleResult { Name = schedule.Name })));
         }
 
         Print(context.Printer, rows, isDryRun);
@@ -106,34 +108,32 @@ internal sealed class ApplyCommand
     }
 
     private async Task<List<Row>> PutAsync(
-        CommandContext context, Manifest manifest, IReadOnlyList<string> missing, bool isDryRun, CancellationToken stop)
+        CommandContext context, ManifestApplier applier, Manifest manifest, IReadOnlyList<string> missing,
+        bool isDryRun, CancellationToken stop)
     {
-        var put = new ScheduleSetGuard(context, context.Parsed.GetValue(_takeOver));
-        var rows = await PutCalendarsAsync(context, put, manifest, missing, isDryRun, stop);
+        var rows = await PutCalendarsAsync(context, manifest, missing, isDryRun, stop);
         var absent = rows.Where(row => isDryRun && row.Change == "created")
             .Select(static row => (row.Namespace, (string?)row.Result.Name)).ToHashSet();
-        foreach (var space in manifest.Schedules.GroupBy(static schedule => schedule.Namespace))
+        foreach (var set in manifest.Schedules.GroupBy(
+            static each => (each.Namespace, each.Request.Set), static each => each.Request))
         {
-            ScheduleRequest[] requests = [.. space.Select(static schedule => schedule.Request)];
-            rows.AddRange(missing.Contains(space.Key)
-                ? requests.Select(request => new Row(
-                    space.Key,
-                    $"created, with its namespace '{space.Key}'",
-                    new ScheduleResult { Name = request.Name }))
-                : (await put.PutAsync(space.Key, requests, isDryRun, stop))
-                    .Zip(requests, (result, request) => result.Error?.Reason == ErrorReasons.CalendarNotFound
-                        && absent.Contains((space.Key, request.Times.Calendar))
-                            ? new Row(space.Key, "saved, with its new calendar", result with { Error = null })
-                            : new Row(space.Key, ChangeOf(result), result)));
+            var (space, name) = set.Key;
+            rows.AddRange(missing.Contains(space)
+                ? set.Select(request => new Row(
+                    space, $"created, with its namespace '{space}'", new ScheduleResult { Name = request.Name }))
+                : (await applier.PutAsync(space, name ?? "", set, stop))
+                    .Zip(set, (result, request) => result.Error?.Reason == ErrorReasons.CalendarNotFound
+                        && absent.Contains((space, request.Times.Calendar))
+                            ? new Row(space, "saved, with its new calendar", new ScheduleResult { Name = result.Name })
+                            : ToRow(space, result)));
         }
 
         return rows;
     }
 
     // Checks all calendars before it writes any, because the file's schedules depend on them.
-    private static async Task<List<Row>> PutCalendarsAsync(
-        CommandContext context, ScheduleSetGuard guard, Manifest manifest, IReadOnlyList<string> missing, bool isDryRun,
-        CancellationToken stop)
+    private async Task<List<Row>> PutCalendarsAsync(
+        CommandContext context, Manifest manifest, IReadOnlyList<string> missing, bool isDryRun, CancellationToken stop)
     {
         var (rows, replaced) = (new List<Row>(), new Dictionary<ManifestCalendar, V1.CalendarSpec>());
         foreach (var calendar in manifest.Calendars)
@@ -145,7 +145,7 @@ internal sealed class ApplyCommand
             rows.Add(new(space, CalendarCommands.ChangeOf(preview), new() { Name = spec.Name }) { Preview = preview });
             if (preview is { Created: false, Unchanged: false })
             {
-                await guard.CheckCalendarAsync(manifest, calendar, stop);
+                await CheckCalendarAsync(context, manifest, calendar, stop);
                 replaced[calendar] = (await CalendarCommands.GetAsync(context, space, spec.Name, stop)).Spec;
             }
         }
@@ -163,23 +163,28 @@ internal sealed class ApplyCommand
         return rows;
     }
 
-    private static async Task<IEnumerable<Row>> PruneAsync(
-        CommandContext context, IGrouping<string, ScheduleInfo> space, bool isCorrect, bool isDryRun,
-        CancellationToken stop)
+    /// <summary>
+    /// Rejects the change of a calendar that a schedule of another set uses, because that set's file may have its own
+    /// copy of the calendar. A file without schedules may change any calendar.
+    /// </summary>
+    private async Task CheckCalendarAsync(
+        CommandContext context, Manifest manifest, ManifestCalendar calendar, CancellationToken stop)
     {
-        string[] names = [.. space.Select(static schedule => schedule.Name)];
-        var results = isCorrect && !isDryRun
-            ? await context.CallAsync(
-                client => client.InNamespace(space.Key).Schedules.DeleteManyAsync(names, cancellationToken: stop))
-            : [.. names.Select(static name => new ScheduleResult { Name = name })];
-        var paused = space.Where(static schedule => schedule.State == ScheduleState.Paused)
-            .Select(static schedule => schedule.Name).ToHashSet();
-        return results.Select(result => new Row(
-            space.Key,
-            !isCorrect ? "kept: correct the file first"
-                : paused.Contains(result.Name) ? "deleted (it was paused)"
-                : "deleted",
-            result));
+        var sets = manifest.Schedules.Select(static each => each.Request.Set).ToHashSet();
+        var name = calendar.Spec.Name;
+        var other = context.Parsed.GetValue(_takeOver) || sets.Count == 0 ? null : await context.CallAsync(client =>
+            client.InNamespace(calendar.Namespace).Schedules.ListAsync(cancellationToken: stop)
+                .FirstOrDefaultAsync(
+                    each => each.Request.Times.Calendar == name && !each.IsBackfill && !sets.Contains(each.Request.Set),
+                    stop)
+                .AsTask());
+        if (other is not null)
+        {
+            throw new SchedException(
+                ErrorCode.FailedPrecondition, ErrorReasons.OwnedByOtherSet,
+                $"Schedule '{other.Name}' uses calendar '{name}' and is not in this file's set. Move the calendar to a "
+                + "file of its own, or add --take-over to change it.");
+        }
     }
 
     private static Manifest ReadFile(CommandContext context, string file)
@@ -198,11 +203,21 @@ internal sealed class ApplyCommand
         }
     }
 
-    private static string ChangeOf(ScheduleResult result) => result switch
+    private static Row ToRow(string space, V1.AppliedSchedule result) => new(space, ChangeOf(result), new ScheduleResult
     {
-        { Error: not null } => "rejected",
-        { IsCreated: true } => "created",
-        { IsUnchanged: true } => "unchanged",
+        Name = result.Name,
+        Change = result.Change,
+        Error = result.Error is { } error
+            ? new SchedException((ErrorCode)error.Code, error.Reason, error.Message, error.Metadata)
+            : null,
+    });
+
+    private static string ChangeOf(V1.AppliedSchedule result) => result.Outcome switch
+    {
+        V1.ApplyOutcome.Rejected => "rejected",
+        V1.ApplyOutcome.Created => "created",
+        V1.ApplyOutcome.Unchanged => "unchanged",
+        V1.ApplyOutcome.Pruned => result.WasPaused ? "deleted (it was paused)" : "deleted",
         _ => "changed",
     };
 

@@ -81,7 +81,7 @@ internal static class ExportCommand
     // with 'apply --prune'.
     private static void Write(List<ScheduleInfo> schedules, List<V1.CalendarInfo> calendars, YamlWriter yaml)
     {
-        string[] sets = [.. schedules.Select(static schedule => ScheduleSetGuard.SetOf(schedule.Request)).Distinct()];
+        string[] sets = [.. schedules.Select(static schedule => schedule.Request.Set ?? "").Distinct()];
         if (sets is [{ Length: > 0 } set])
         {
             yaml.Entry(0, "set", set);

@@ -13,7 +13,7 @@ internal static class ExportedSchedule
     {
         var json = JsonFields.OfRequest(request.ToJson());
         var job = (JsonObject)json["job"]!;
-        Drop(json, ("job", null), ("time_zone", "UTC"), ("max_concurrency", "1"));
+        Drop(json, ("job", null), ("build", null), ("time_zone", "UTC"), ("max_concurrency", "1"));
         Drop(job, ("queue", "default"), ("priority", "3"));
         if (space != "default")
         {

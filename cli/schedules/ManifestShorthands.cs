@@ -1,5 +1,4 @@
 using System.Text;
-using Sched.Sdk;
 using Sched.Wire.Api.Json;
 
 namespace Sched.Cli.Schedules;
@@ -47,8 +46,8 @@ internal static class ManifestShorthands
     {
         var labels = schedule.Map("labels") ?? new YamlMap(schedule.Line, []);
         labels = Derive(labels, "description", schedule["description"], "description");
-        labels = Derive(labels, ScheduleRequest.SetLabel, set.Length > 0 ? Text(schedule, set) : null, "set");
-        return Derive(schedule.Without(OfSchedule), "late_after", schedule[FormerLateAfter], FormerLateAfter)
+        var plain = Derive(schedule.Without(OfSchedule), "set", set.Length > 0 ? Text(schedule, set) : null, "set");
+        return Derive(plain, "late_after", schedule[FormerLateAfter], FormerLateAfter)
             .With("labels", labels)
             .With("job", schedule["job"] is YamlMap job ? JobOf(job) : null);
     }

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Sched.Sdk;
 
 namespace Sched.Cli.Schedules;
 
@@ -10,7 +9,8 @@ namespace Sched.Cli.Schedules;
 /// <param name="All">The schedules to delete, across all namespaces that the file mentions.</param>
 /// <param name="Sentence">A message that states how many schedules will be deleted and names them.</param>
 /// <param name="IsMany">True if such a large share of the set would be deleted that the file may be incomplete.</param>
-internal sealed record PruneCandidates(IReadOnlyList<ScheduleInfo> All, string Sentence, bool IsMany)
+internal sealed record PruneCandidates(
+    IReadOnlyList<(string Namespace, string Set, V1.AppliedSchedule Schedule)> All, string Sentence, bool IsMany)
 {
     private const double ManyShare = 0.2;
 
@@ -21,27 +21,25 @@ internal sealed record PruneCandidates(IReadOnlyList<ScheduleInfo> All, string S
     public static async Task<PruneCandidates> FindAsync(
         CommandContext context, Manifest manifest, IReadOnlyList<string> missing, CancellationToken stop)
     {
-        var named = manifest.Schedules
-            .Select(static schedule => (schedule.Namespace, schedule.Request.Name)).ToHashSet();
-        var known = new List<ScheduleInfo>();
+        var named = manifest.Schedules.ToLookup(static each => each.Namespace, static each => each.Request.Name);
+        var gone = new List<(string Namespace, string Set, V1.AppliedSchedule Schedule)>();
+        var total = 0;
         var spaces = manifest.Schedules.Select(static schedule => schedule.Namespace).Append(context.Namespace);
         var sets = manifest.Sets.Distinct().ToArray();
         foreach (var (space, set) in spaces.Distinct().Except(missing).SelectMany(_ => sets, ValueTuple.Create))
         {
-            var label = new Dictionary<string, string> { [ScheduleRequest.SetLabel] = set };
-            known.AddRange(await context.CallAsync(client =>
-                client.InNamespace(space).Schedules.ListAsync(label, cancellationToken: stop)
-                    .ToListAsync(stop).AsTask()));
+            var preview = await context.CallAsync(context.Schedules.ApplyScheduleSetAsync(
+                new() { Namespace = space, Set = set, Keep = { named[space] }, ValidateOnly = true },
+                cancellationToken: stop));
+            total += preview.PreviousSize;
+            gone.AddRange(preview.Schedules.Select(schedule => (space, set, schedule)));
         }
 
-        known.RemoveAll(static schedule => schedule.IsBackfill);
-        var gone = known.FindAll(schedule => !named.Contains((schedule.Namespace, schedule.Name)));
-        var names = ScheduleCommands.FirstOf([.. gone.Select(static schedule => schedule.Name)]);
+        var names = ScheduleCommands.FirstOf([.. gone.Select(static each => each.Schedule.Name)]);
         return new PruneCandidates(
             gone,
-            $"--prune deletes {gone.Count} of the {known.Count} schedules of set '{string.Join("', '", sets)}': "
-                + names,
-            gone.Count > known.Count * ManyShare);
+            $"--prune deletes {gone.Count} of the {total} schedules of set '{string.Join("', '", sets)}': {names}",
+            gone.Count > total * ManyShare);
     }
 
     /// <summary>

@@ -269,7 +269,7 @@ internal sealed class PutScheduleCommand
     // Any rule replaces all existing rules, so a new cron pattern also removes an old interval.
     private ScheduleRequest ChangeRules(ParseResult parsed, ScheduleRequest request)
     {
-        var times = request.Times with
+        var times = (request.Times with { FixedDelay = null, Manual = false }) with
         {
             Cron = parsed.GetValue(_cron) ?? [],
             Every = parsed.GetValue(_every) ?? [],

@@ -114,8 +114,8 @@ internal static class ScheduleCommands
     {
         var note = NewNote();
         return NewChange(
-            new Command("pause", "Pauses schedules: no new runs start, existing runs continue.") { note }, "paused",
-            globals, environment,
+            new Command("pause", "Pauses schedules: no new runs start, existing runs continue.") { note },
+            static _ => "paused", globals, environment,
             (client, names, parsed, stop) => client.Schedules.PauseManyAsync(names, parsed.GetValue(note) ?? "", stop));
     }
 
@@ -142,7 +142,7 @@ internal static class ScheduleCommands
             {
                 catchUp, force,
             },
-            "active", globals, environment,
+            static _ => "active", globals, environment,
             async (client, names, parsed, stop) =>
             {
                 if (!parsed.GetValue(force))
@@ -174,8 +174,8 @@ internal static class ScheduleCommands
             Description = "Also ask running handlers to stop. By default they run to completion.",
         };
         return NewChange(
-            new Command("delete", "Deletes schedules and cancels their waiting runs.") { cancel }, "deleted",
-            globals, environment,
+            new Command("delete", "Deletes schedules and cancels their waiting runs.") { cancel },
+            static result => result.Existed ? "deleted" : "not found", globals, environment,
             (client, names, parsed, stop) => client.Schedules.DeleteManyAsync(names, parsed.GetValue(cancel), stop),
             ConfirmationPrompt.NewYes());
     }
@@ -205,7 +205,7 @@ internal static class ScheduleCommands
     }
 
     private static Command NewChange(
-        Command command, string done, GlobalOptions globals, CliEnvironment environment,
+        Command command, Func<ScheduleResult, string> done, GlobalOptions globals, CliEnvironment environment,
         Func<SchedClient, string[], ParseResult, CancellationToken, Task<IReadOnlyList<ScheduleResult>>> change,
         Option<bool>? yes = null)
     {
@@ -238,7 +238,7 @@ internal static class ScheduleCommands
             }
 
             var results = await context.CallAsync(client => change(client, meant, parsed, stop));
-            var code = Print(context.Printer, results, _ => done);
+            var code = Print(context.Printer, results, done);
             ChangeRange.PrintUndo(context, context.Namespace, results);
             return code;
         });

@@ -51,9 +51,9 @@ public static partial class RecurrenceText
         DaysForm().Match(rule) is { Success: true } days ? times with { EveryDays = Read(days) }
         : rule.StartsWith(Every, StringComparison.Ordinal) && InputParser.Span(rule[Every.Length..]) is not null
             ? times with { Every = [.. times.Every, rule[Every.Length..]] }
-        : rule.StartsWith(Delay, StringComparison.Ordinal) && times.FixedDelay is null
+        : rule.StartsWith(Delay, StringComparison.Ordinal) && times is { FixedDelay: null, Manual: false }
             ? times with { FixedDelay = rule[Delay.Length..] }
-        : rule == Manual ? times with { Manual = true }
+        : rule == Manual && times.FixedDelay is null ? times with { Manual = true }
         : rule.Contains("FREQ=", StringComparison.Ordinal) ? times with { RRule = [.. times.RRule, rule] }
         : PointForm().IsMatch(rule) ? times with { At = [.. times.At, rule] }
         : times with { Cron = [.. times.Cron, rule] };

@@ -1,8 +1,8 @@
 namespace Sched.Engine.Applier;
 
 /// <summary>
-/// Test hooks for a running <c>schedd</c>. The .NET runtime loads tests/hooks as a startup hook, which sets these
-/// properties. Production code never sets them.
+/// Test hooks for a running <c>schedd</c>. The .NET runtime loads tests/programs/hooks as a startup hook, which sets
+/// these properties. Production code never sets them.
 /// </summary>
 internal static class TestHooks
 {

@@ -41,11 +41,11 @@ public sealed partial class JobEngine
         _leases.EndAllSessions();
 
         // The old cluster may have ended these logins. Unlike an API token, a login is easy to replace.
-        _tokens.RevokeLogins();
+        TokenTable.RevokeLogins();
     }
 
     /// <summary>Resumes the clock from the given time. Does nothing if the cluster is not paused.</summary>
-    private Result Resume(ResumeCluster resume)
+    internal Result Resume(ResumeCluster resume)
     {
         if (!IsPaused)
         {
@@ -53,6 +53,6 @@ public sealed partial class JobEngine
         }
 
         _entry.IsPaused = false;
-        return _timeAdvanceHandler.Step(new StepTime(resume.ToMs));
+        return TimeAdvanceHandler.Step(new StepTime(resume.ToMs));
     }
 }

@@ -9,7 +9,7 @@ namespace Sched.Engine;
 /// <remarks>
 /// State lives in a few tables: <see cref="RunTable"/>, <see cref="QueueTable"/>, <see cref="ReadyRuns"/>,
 /// <see cref="LeaseTable"/>, <see cref="RunHistory"/> and <see cref="ScheduleTable"/>. The other components are
-/// stateless command handlers. <see cref="Apply(Command)"/> dispatches to them. Queries are grouped by topic in
+/// stateless command handlers. Each <see cref="Command"/> calls its handler. Queries are grouped by topic in
 /// read-only views, such as <see cref="Queues"/> and <see cref="Schedules"/>. Call them between log entries, while
 /// holding the host's lock. Each query does a bounded amount of work.
 /// </remarks>
@@ -33,29 +33,11 @@ public sealed partial class JobEngine : IDisposable
     private readonly ChangeLog _changes;
     private readonly ScheduleTable _schedules;
     private readonly ScheduleRuns _scheduleRuns;
-    private readonly ZoneTable _zones;
-    private readonly AppBuildTable _builds;
     private readonly BulkTable _bulk;
     private readonly BatchTable _batches;
-    private readonly TokenTable _tokens = new();
-    private readonly ClusterSettings _settings = new();
-    private readonly AlertTable _alerts = new();
-    private readonly NotificationTable _notifications = new();
     private readonly AuditLog _audit;
     private readonly RunLookup _lookup;
     private readonly ClockRewinder _clockRewinder;
-    private readonly QueueCommands _queueCommands;
-    private readonly SubmitHandler _submitHandler;
-    private readonly JobMutationHandler _jobMutationHandler;
-    private readonly BulkOperationHandler _bulkOperationHandler;
-    private readonly BatchHandler _batchHandler;
-    private readonly ScheduleHandler _scheduleHandler;
-    private readonly OccurrencePlanHandler _planHandler;
-    private readonly TimeAdvanceHandler _timeAdvanceHandler;
-    private readonly CalendarHandler _calendarHandler;
-    private readonly GrantHandler _grantHandler;
-    private readonly AckHandler _ackHandler;
-    private readonly LeaseExpiryHandler _leaseExpiryHandler;
 
     public JobEngine(IJobStore store)
     {
@@ -67,8 +49,8 @@ public sealed partial class JobEngine : IDisposable
         var batches = _batches = new BatchTable(entry, queues);
         _bulk = new BulkTable(entry);
         var history = _history = new RunHistory(entry, reads, pool, runs, queues, batches, _bulk);
-        var zones = _zones = new ZoneTable(entry);
-        _builds = new AppBuildTable(entry, queues);
+        var zones = ZoneTable = new ZoneTable(entry);
+        AppBuildTable = new AppBuildTable(entry, queues);
         var changes = _changes = new ChangeLog(entry, reads, runs, queues, history);
         var schedules = _schedules = new ScheduleTable(entry, reads, pool, runs, queues, history, changes);
         var scheduleRuns = _scheduleRuns = new ScheduleRuns(entry, runs, batches, schedules);
@@ -80,42 +62,43 @@ public sealed partial class JobEngine : IDisposable
         var firing = new ScheduleFiring(entry, reads, runs, queues, ready, history, schedules, transitions);
         var sweeper = new WheelSweeper(runs, schedules);
 
-        _queueCommands = new QueueCommands(entry, queues, ready, _bulk, _builds, batches, _tokens, _settings);
-        _jobMutationHandler = new JobMutationHandler(
+        QueueCommands = new QueueCommands(
+            entry, queues, ready, _bulk, AppBuildTable, batches, TokenTable, ClusterSettings);
+        JobMutationHandler = new JobMutationHandler(
             entry, runs, queues, history, transitions, lookup, uniqueKeys, scheduleRuns);
-        _bulkOperationHandler = new BulkOperationHandler(
-            entry, runs, queues, leases, history, lookup, _jobMutationHandler, _bulk);
-        _batchHandler = new BatchHandler(entry, reads, runs, queues, batches, _bulkOperationHandler, scheduleRuns);
+        BulkOperationHandler = new BulkOperationHandler(
+            entry, runs, queues, leases, history, lookup, JobMutationHandler, _bulk);
+        BatchHandler = new BatchHandler(entry, reads, runs, queues, batches, BulkOperationHandler, scheduleRuns);
         var runFactory = new RunFactory(
-            entry, reads, runs, queues, ready, transitions, uniqueKeys, _jobMutationHandler);
-        _submitHandler = new SubmitHandler(entry, runs, queues, history, scheduleRuns, lookup, uniqueKeys, runFactory);
-        _scheduleHandler = new ScheduleHandler(entry, reads, runs, queues, history, schedules, scheduleRuns, firing);
-        _planHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, zones);
-        _calendarHandler = new CalendarHandler(entry, queues, schedules);
-        _grantHandler = new GrantHandler(entry, queues, ready, leases);
-        _ackHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
-        _leaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, transitions, lookup);
-        _timeAdvanceHandler = new TimeAdvanceHandler(
+            entry, reads, runs, queues, ready, transitions, uniqueKeys, JobMutationHandler);
+        SubmitHandler = new SubmitHandler(entry, runs, queues, history, scheduleRuns, lookup, uniqueKeys, runFactory);
+        ScheduleHandler = new ScheduleHandler(entry, reads, runs, queues, history, schedules, scheduleRuns, firing);
+        OccurrencePlanHandler = new OccurrencePlanHandler(entry, queues, schedules, firing, zones);
+        CalendarHandler = new CalendarHandler(entry, queues, schedules);
+        GrantHandler = new GrantHandler(entry, queues, ready, leases);
+        AckHandler = new AckHandler(entry, reads, runs, queues, leases, history, transitions, lookup);
+        LeaseExpiryHandler = new LeaseExpiryHandler(entry, runs, queues, leases, transitions, lookup);
+        TimeAdvanceHandler = new TimeAdvanceHandler(
             entry, runs, history, clockRewinder, new DueTicketHandler(runs, queues, ready, schedules),
-            [ready, firing, transitions, _leaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), _calendarHandler],
+            [ready, firing, transitions, LeaseExpiryHandler, new ReadyRuns.QueueLimitScan(ready), CalendarHandler],
             [
                 zones.RemoveExpiredParts, changes.RemoveExpired, _bulk.RemoveExpired, queues.PurgeDeleted,
                 sweeper.SweepIfWasteful,
             ]);
 
         Clock = new ClockQueries(_entry, _runs);
-        Due = new DueQueries(_runs, _queues, _schedules, _timeAdvanceHandler);
+        Due = new DueQueries(_runs, _queues, _schedules, TimeAdvanceHandler);
         Namespaces = new NamespaceQueries(_entry, _queues);
         Queues = new QueueQueries(_queues, _ready);
         Runs = new RunQueries(store, _runs, _lookup);
         History = new HistoryQueries(_entry, _history, _batches);
         Sessions = new SessionQueries(_entry, _queues, _ready, _leases);
-        Schedules = new ScheduleQueries(_entry, _queues, _schedules, _scheduleRuns, _builds, _scheduleHandler);
-        Planning = new PlanningQueries(_schedules, _zones);
-        Calendars = new CalendarQueries(_schedules.Calendars, _calendarHandler);
+        Schedules = new ScheduleQueries(_entry, _queues, _schedules, _scheduleRuns, AppBuildTable, ScheduleHandler);
+        Planning = new PlanningQueries(_schedules, ZoneTable);
+        Calendars = new CalendarQueries(_schedules.Calendars, CalendarHandler);
         Batches = new BatchQueries(_batches);
         BulkOperations = new BulkOperationQueries(_bulk);
-        Cluster = new ClusterQueries(_tokens, _settings, _alerts, _notifications, _audit);
+        Cluster = new ClusterQueries(TokenTable, ClusterSettings, AlertTable, NotificationTable, _audit);
         Memory = new MemoryQueries(_pool, _queues, _schedules);
     }
 
@@ -157,7 +140,28 @@ public sealed partial class JobEngine : IDisposable
     /// The index of the job that the last <see cref="SubmitJobs"/> command was processing. If the command threw an
     /// exception, this identifies the job that caused it.
     /// </summary>
-    public int SubmittedItem => _submitHandler.CurrentItem;
+    public int SubmittedItem => SubmitHandler.CurrentItem;
+
+    // The tables and handlers that commands call.
+    internal LeaseTable LeaseTable => _leases;
+    internal ZoneTable ZoneTable { get; }
+    internal AppBuildTable AppBuildTable { get; }
+    internal TokenTable TokenTable { get; } = new();
+    internal ClusterSettings ClusterSettings { get; } = new();
+    internal AlertTable AlertTable { get; } = new();
+    internal NotificationTable NotificationTable { get; } = new();
+    internal QueueCommands QueueCommands { get; }
+    internal SubmitHandler SubmitHandler { get; }
+    internal JobMutationHandler JobMutationHandler { get; }
+    internal BulkOperationHandler BulkOperationHandler { get; }
+    internal BatchHandler BatchHandler { get; }
+    internal ScheduleHandler ScheduleHandler { get; }
+    internal OccurrencePlanHandler OccurrencePlanHandler { get; }
+    internal TimeAdvanceHandler TimeAdvanceHandler { get; }
+    internal CalendarHandler CalendarHandler { get; }
+    internal GrantHandler GrantHandler { get; }
+    internal AckHandler AckHandler { get; }
+    internal LeaseExpiryHandler LeaseExpiryHandler { get; }
 
     /// <summary>Applies one log entry.</summary>
     /// <param name="header">The entry's index, term and time.</param>
@@ -178,7 +182,7 @@ public sealed partial class JobEngine : IDisposable
         _queues.Versions.RemoveExpired();
         foreach (var command in commands)
         {
-            ExpandLeaseBlocks(command);
+            command.ExpandLeaseBlocks(_leases);
         }
 
         _lookup.Prefetch(commands);
@@ -188,7 +192,7 @@ public sealed partial class JobEngine : IDisposable
 
             // Expand the command's lease blocks into rows again, because an earlier command in this log entry may have
             // leased more runs.
-            ExpandLeaseBlocks(commands[i]);
+            commands[i].ExpandLeaseBlocks(_leases);
             var settings = _audit.CaptureSettings(commands[i]);
             results[i] = Apply(commands[i]);
             _audit.Record(commands[i], results[i], settings);
@@ -231,36 +235,6 @@ public sealed partial class JobEngine : IDisposable
         _pool.Dispose();
     }
 
-    // Expands compact lease blocks into one row per run, if the command may access their leases individually.
-    private void ExpandLeaseBlocks(Command command)
-    {
-        switch (command)
-        {
-            case AckRuns ack:
-                foreach (ref readonly var item in ack.Items.AsSpan())
-                {
-                    _leases.Expand(item.Token);
-                }
-
-                break;
-            case ReleaseRuns release:
-                foreach (var run in release.Runs)
-                {
-                    _leases.Expand(run.Token);
-                }
-
-                break;
-            case ExpireSession expire:
-                _leases.Expand(expire.Session);
-                break;
-            case CancelJobs or RequeueJobs or RescheduleJobs or MoveJobs or DeleteJobs or StartBulkOperation or BulkStep
-                or DeleteQueue or DeleteNamespace or NewTerm or StepTime or RewindTime or ResumeCluster
-                or CloseBatch { Cancel: not null }:
-                _leases.ExpandAll();
-                break;
-        }
-    }
-
     private Result Apply(Command command)
     {
         if (command is Genesis == IsBootstrapped)
@@ -268,79 +242,20 @@ public sealed partial class JobEngine : IDisposable
             return Result.Of(ResultCode.BootstrapOutOfOrder);
         }
 
-        if (IsPaused && command is OpenSession or StepTime or RewindTime)
+        if (IsPaused && command.IsRejectedWhilePaused)
         {
             return Result.Of(ResultCode.ClusterPaused);
         }
 
-        if (command.Restrictions.Token != 0 && !_tokens.Contains(command.Restrictions.Token))
+        if (command.Restrictions.Token != 0 && !TokenTable.Contains(command.Restrictions.Token))
         {
             return Result.Of(ResultCode.TokenRevoked);
         }
 
-        return command switch
-        {
-            Genesis genesis => Bootstrap(genesis),
-            NewTerm => BeginTerm(),
-            PutNamespace put => _queueCommands.Put(put),
-            PutQueue put => _queueCommands.Put(put),
-            PauseQueue pause => _queueCommands.Pause(pause),
-            DeleteQueue delete => _queueCommands.Delete(delete),
-            DeleteNamespace delete => Delete(delete),
-            SubmitJobs submit => _submitHandler.Submit(submit),
-            SubmitBlock submit => _submitHandler.Submit(submit),
-            CancelJobs cancel => _jobMutationHandler.Cancel(cancel),
-            CancelByKey cancel => _jobMutationHandler.Cancel(cancel),
-            RequeueJobs requeue => _jobMutationHandler.Requeue(requeue),
-            RescheduleJobs change => _jobMutationHandler.Reschedule(change),
-            MoveJobs move => _jobMutationHandler.Move(move),
-            DeleteJobs delete => _jobMutationHandler.Delete(delete),
-            StartBulkOperation start => _bulkOperationHandler.Start(start),
-            BulkStep step => _bulkOperationHandler.Step(step),
-            StopBulkOperation stop => _bulkOperationHandler.Stop(stop),
-            OpenBatch open => _batchHandler.Open(open),
-            CloseBatch close => _batchHandler.Close(close),
-            AcceptBatch accept => _batchHandler.Accept(accept),
-            RecordAuditEvent audit =>
-                Result.Of(CommandBounds.IsValid(audit) ? ResultCode.Done : ResultCode.OutOfBounds),
-            PutSchedules put => _scheduleHandler.Put(put),
-            ChangeSchedules change => _scheduleHandler.Change(change),
-            PlanOccurrences plan => _planHandler.Plan(plan),
-            PutCalendar put => _calendarHandler.Put(put),
-            DeleteCalendar delete => _calendarHandler.Delete(delete),
-            InstallTimeZoneData install => _zones.Install(install),
-            ClaimScheduleSet claim => _builds.Claim(claim),
-            CreateToken create => _tokens.Create(create),
-            RevokeTokens revoke => _tokens.Revoke(revoke),
-            PutSetting put => _settings.Put(put),
-            ChangeAlerts change => Change(change),
-            AckNotifications ack => _notifications.Ack(ack),
-            SilenceAlert silence => _alerts.Silence(silence),
-            AdvanceTime advance => _timeAdvanceHandler.Advance(advance),
-            StepTime step => _timeAdvanceHandler.Step(step),
-            RewindTime rewind => _timeAdvanceHandler.Rewind(rewind),
-            ResumeCluster resume => Resume(resume),
-            OpenSession open => _leases.Open(open),
-            ExpireSession expire => _leaseExpiryHandler.Expire(expire),
-            GrantLeases grant => _grantHandler.Grant(grant),
-            AckRuns ack => _ackHandler.Ack(ack),
-            ReleaseRuns release => _leaseExpiryHandler.Release(release),
-            _ => throw new ArgumentOutOfRangeException(nameof(command), command, "Unknown command."),
-        };
+        return command.Apply(this);
     }
 
-    private Result Delete(DeleteNamespace delete)
-    {
-        var result = _queueCommands.Delete(delete);
-        if (result.Code == ResultCode.Done)
-        {
-            _calendarHandler.RemoveAll(delete.Name);
-        }
-
-        return result;
-    }
-
-    private Result Bootstrap(Genesis genesis)
+    internal Result Bootstrap(Genesis genesis)
     {
         Invariant.Holds(_queues.NamespaceCount == 0);
         if (genesis.EpochUnixMs % MsPerDay != 0 || genesis.EpochUnixMs is < 0 or > EpochUnixMsMax
@@ -359,18 +274,18 @@ public sealed partial class JobEngine : IDisposable
         return Result.Of(ResultCode.Done);
     }
 
-    private Result Change(ChangeAlerts change)
+    internal Result Change(ChangeAlerts change)
     {
-        var result = _alerts.Change(change);
+        var result = AlertTable.Change(change);
         if (result.Code == ResultCode.Done)
         {
-            _notifications.Add(change.Notifications, _entry.ClockMs);
+            NotificationTable.Add(change.Notifications, _entry.ClockMs);
         }
 
         return result;
     }
 
-    private Result BeginTerm()
+    internal Result BeginTerm()
     {
         _entry.TermStartMs = _entry.SteadyMs;
         return Result.Of(ResultCode.Done);

@@ -211,7 +211,7 @@ public static class Limits
     public const int ProcessesPerBuild = 32;
 
     /// <summary>
-    /// The maximum number of values that an application can store with its schedule set, one per declared schedule.
+    /// The maximum number of values that the server can store with a schedule set, one per declared schedule.
     /// </summary>
     public const int StateValuesPerSet = 1_000;
 

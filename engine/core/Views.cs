@@ -220,6 +220,10 @@ public sealed record ScheduleView(long Seq, long Revision, uint Namespace, uint 
 
     /// <summary>A human-readable reason for the pause.</summary>
     public string Note { get; init; } = "";
+
+    /// <summary>Whether the schedule is paused only by <see cref="ScheduleChange.PauseUndeclared"/>.</summary>
+    public bool IsPausedBySet { get; init; }
+
     public bool IsBackfill { get; init; }
 
     /// <summary>Whether the schedule has no more occurrences.</summary>

@@ -33,14 +33,14 @@ internal sealed partial class BulkOperationRunner(
 
     private void Wake()
     {
-        if (_isActive && !_isRunning && options.NextBulkStep is not null)
+        if (_isActive && !_isRunning && options.BulkSteps is { } steps)
         {
             _isRunning = true;
-            tasks.Watch(RunAsync(options.NextBulkStep));
+            tasks.Watch(RunAsync(steps));
         }
     }
 
-    private async Task RunAsync(Func<BulkView, Task<BulkStep>> nextStep)
+    private async Task RunAsync(IBulkStepSource steps)
     {
         while (_isActive && ListRunning() is { Count: > 0 } running)
         {
@@ -52,7 +52,7 @@ internal sealed partial class BulkOperationRunner(
                 {
                     // Propose the step in the bulk operation's name rather than the leader's. If the step cannot be
                     // applied, only this operation stops, whereas a failed leader command would halt the whole cluster.
-                    Command next = HasFailed(operation) ? Stop(operation) : await nextStep(operation);
+                    Command next = HasFailed(operation) ? Stop(operation) : await steps.NextAsync(operation);
 
                     var code = (await lanes.ProposeAsync($"change {operation.Command.Id}", next)).Result.Code;
                     if (code == ResultCode.StepRejected)

@@ -156,7 +156,7 @@ internal sealed partial class FollowUps(
         var code = applied.Result.Items[0].Code;
         if (RejectedFollowUp.IsRejection(code))
         {
-            Log.Rejected(logger, IdOf(in job), body.Type, queue, code);
+            Log.Rejected(logger, job.FormatId(), body.Type, queue, code);
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed partial class FollowUps(
     {
         var metadata = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["sched-parent"] = IdOf(in parent),
+            ["sched-parent"] = parent.FormatId(),
             ["sched-parent-type"] = JobBody.Read(parent.Spec.Body).Type,
             ["sched-parent-queue"] = queue,
             ["sched-parent-state"] = NameOf(outcome.State),
@@ -243,9 +243,6 @@ internal sealed partial class FollowUps(
         Encoding.UTF8.GetByteCount(header.Key) + Encoding.UTF8.GetByteCount(header.Value);
 
     private static string NameOf(RunState state) => state.ToString().ToUpperInvariant();
-
-    private static string IdOf(in JobRecord job) =>
-        job.Id.IsEmpty ? JobIds.FromSeq(job.Seq).ToString() : Encoding.UTF8.GetString(job.Id.Span);
 
     private static partial class Log
     {

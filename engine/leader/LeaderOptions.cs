@@ -1,9 +1,8 @@
-using Sched.Engine;
 using Sched.Engine.Applier;
 
 namespace Sched.Leader;
 
-/// <summary>Limits and hooks for the leader runtime.</summary>
+/// <summary>Limits and dependencies of the leader runtime.</summary>
 public sealed record LeaderOptions
 {
     public const long BytesWaitingDefault = 256L * 1024 * 1024;
@@ -58,17 +57,8 @@ public sealed record LeaderOptions
     /// <summary>Whether a new cluster requires API tokens.</summary>
     public bool NeedsTokens { get; init; }
 
-    /// <summary>
-    /// Creates the command that installs the first API token. It is committed together with the first entry of a new
-    /// cluster. If null, the cluster starts without a token.
-    /// </summary>
-    public Func<CreateToken>? FirstToken { get; init; }
-
-    /// <summary>The ID that the members of a new cluster agreed on. If null, the leader generates one.</summary>
-    public Func<Guid>? NewClusterId { get; init; }
-
-    /// <summary>The feature level of a new cluster. All members must support it.</summary>
-    public Func<int> LevelAtStart { get; init; } = static () => FeatureLevels.Newest;
+    /// <summary>If null, a new cluster has a random ID, the newest feature level and no API token.</summary>
+    public IClusterBootstrap? Bootstrap { get; init; }
 
     /// <summary>Computes fire times. If null, no schedule fires.</summary>
     public ICalendar? Calendar { get; init; }
@@ -76,38 +66,14 @@ public sealed record LeaderOptions
     /// <summary>The scheduler for potentially slow calendar work. Defaults to the leader's scheduler.</summary>
     public SerialScheduler? Planning { get; init; }
 
-    /// <summary>
-    /// Determines the cluster time if a new leader has no recent time from its predecessor. Returning null makes the
-    /// leader retry later. Default: the local wall clock.
-    /// </summary>
-    public Func<Task<ClusterTime?>>? FindTime { get; init; }
+    /// <summary>If null, cluster time starts from the local wall clock, and no time is agreed.</summary>
+    public IMemberClocks? Clocks { get; init; }
 
-    /// <summary>The time a majority of the members' clocks currently agree on, or null.</summary>
-    public Func<ClockReading?> AgreedTime { get; init; } = static () => null;
+    /// <summary>If null, this leader does not run bulk operations.</summary>
+    public IBulkStepSource? BulkSteps { get; init; }
 
-    /// <summary>The peers' wall clocks, as in <see cref="ClockReading.OffsetTicks"/>; null if unknown.</summary>
-    public Func<IEnumerable<long?>> OtherClocks { get; init; } = static () => [];
-
-    /// <summary>Finds the next jobs for a bulk operation. If null, this leader does not run bulk operations.</summary>
-    public Func<BulkView, Task<BulkStep>>? NextBulkStep { get; init; }
-
-    /// <summary>
-    /// Returns true while this node's disk is hung. During that time the leader proposes nothing and expires no worker
-    /// sessions.
-    /// </summary>
-    public Func<bool> IsDiskHung { get; init; } = static () => false;
-
-    /// <summary>
-    /// True while new jobs are rejected because a disk is nearly full. Schedule planning stops, and catches up later as
-    /// after an outage.
-    /// </summary>
-    public Func<bool> IsFull { get; init; } = static () => false;
-
-    /// <summary>
-    /// Returns true while a node needs checkpoints to free disk space. Checkpoints require new log entries, so an idle
-    /// leader then proposes AdvanceTime every two seconds.
-    /// </summary>
-    public Func<bool> IsStepWanted { get; init; } = static () => false;
+    /// <summary>By default, the disks are always responsive and have space.</summary>
+    public IDiskStatus Disk { get; init; } = new HealthyDisk();
 
     /// <summary>
     /// The clock used to detect unresponsive workers. Defaults to the node's clock. Tests that jump the node's clock
@@ -117,4 +83,13 @@ public sealed record LeaderOptions
 
     /// <summary>The delay before retrying after a failure.</summary>
     public TimeSpan RetryDelay { get; init; } = TimeSpan.FromMilliseconds(50);
+
+    private sealed class HealthyDisk : IDiskStatus
+    {
+        public bool IsHung => false;
+
+        public bool IsFull => false;
+
+        public bool NeedsCheckpoint => false;
+    }
 }

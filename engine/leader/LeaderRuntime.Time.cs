@@ -47,7 +47,7 @@ public sealed partial class LeaderRuntime
             return;
         }
 
-        _clock.RecordAgreedTime(_options.AgreedTime()?.OffsetTicks);
+        _clock.RecordAgreedTime(_options.Clocks?.AgreedTime?.OffsetTicks);
         _clock.Steer(agreed);
         _timeAdvancer.Recheck();
         var isBehind = _clock.Error > ClusterTime.SkewTolerance;
@@ -155,8 +155,8 @@ public sealed partial class LeaderRuntime
                 return lastReceived;
             }
 
-            var clusterTime = _options.FindTime is { } find
-                ? await find()
+            var clusterTime = _options.Clocks is { } clocks
+                ? await clocks.FindInitialTimeAsync()
                 : new ClusterTime(0, _time.WallOffsetTicks(), 0);
             if (Term == term && clusterTime is not null)
             {

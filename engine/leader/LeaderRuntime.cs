@@ -61,9 +61,9 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         (_log, _host, _scheduler, _time) = (log, host, scheduler, time);
         (_random, _options, _logger) = (random, options, logger);
         _tasks = new BackgroundTasks(scheduler, time, Restart);
-        _clock = new LeaderClock(time, options.OtherClocks);
+        _clock = new LeaderClock(time, options.Clocks);
         _lanes = new ProposalLanes(log, _tasks, _clock, options, logger);
-        _timeAdvancer = new TimeAdvancer(_clock, _lanes, _tasks, options.IsStepWanted);
+        _timeAdvancer = new TimeAdvancer(_clock, _lanes, _tasks, options.Disk);
         _dispatcher = new Dispatcher(host, _lanes, options);
         _prefetcher = new PayloadPrefetcher(host, _dispatcher, payloads, _clock, _tasks, logger);
         _sessions = new SessionTracker(
@@ -117,6 +117,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
 
     /// <summary>Raised when the handler of a lease has reported progress.</summary>
     public event Action<FencingToken>? ProgressReported;
+
+    private int InitialFeatureLevel => _options.Bootstrap?.FeatureLevel ?? FeatureLevels.Newest;
 
     /// <summary>Subscribes to the replicated log's events.</summary>
     public void Start()
@@ -354,7 +356,7 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             return;
         }
 
-        _clock.Begin(clusterTime, _options.AgreedTime());
+        _clock.Begin(clusterTime, _options.Clocks?.AgreedTime);
         while (Term == term && !IsLeading)
         {
             var (isBootstrapped, epochUnixMs, level, clockMs, rewinds) = _host.Read(static engine =>
@@ -362,8 +364,8 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
             Command first = isBootstrapped ? new NewTerm() : NewGenesis();
             _clock.Bind(first is Genesis genesis ? genesis.EpochUnixMs : epochUnixMs, clockMs, rewinds);
             var outcome = await _lanes.ProposeAloneAsync(
-                _clock.NowMs(), isBootstrapped ? level : _options.LevelAtStart(),
-                !isBootstrapped && _options.FirstToken is { } token ? [first, token()] : [first]);
+                _clock.NowMs(), isBootstrapped ? level : InitialFeatureLevel,
+                !isBootstrapped && _options.Bootstrap?.CreateFirstToken() is { } token ? [first, token] : [first]);
             if (outcome == ProposalOutcome.Applied && isBootstrapped)
             {
                 // Startup continues in ProcessApplied, which starts serving when the applied NewTerm entry arrives.
@@ -392,9 +394,9 @@ public sealed partial class LeaderRuntime : IAsyncDisposable
         Span<byte> id = stackalloc byte[16];
         BitConverter.TryWriteBytes(id, _random());
         BitConverter.TryWriteBytes(id[8..], _random());
-        var clusterId = _options.NewClusterId?.Invoke() ?? new Guid(id);
+        var clusterId = _options.Bootstrap?.ClusterId ?? new Guid(id);
         return new Genesis(
-            midnight.ToUnixTimeMilliseconds(), new HashKey(_random(), _random()), clusterId, _options.LevelAtStart())
+            midnight.ToUnixTimeMilliseconds(), new HashKey(_random(), _random()), clusterId, InitialFeatureLevel)
         {
             NeedsTokens = _options.NeedsTokens,
         };

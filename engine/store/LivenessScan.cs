@@ -207,7 +207,7 @@ internal sealed class LivenessScan(Faster faster, JobReader reader, IRecordLiven
             }
 
             if (key.IsOutcome && OutcomeRecordLayout.TryRead(key, value, out var end)
-                && end.State is not (RunState.Dead or RunState.Unknown))
+                && !end.State.IsFinalFailure())
             {
                 _finalOutcomes[run] = end;
             }

@@ -16,7 +16,7 @@ internal sealed partial class CheckpointFetch(
     string dataDirectory,
     IReadOnlyList<ICheckpointPart> parts,
     ICheckpointSource source,
-    Func<long> space,
+    IRaftHost host,
     Func<long, bool> tryRemoveState,
     FailStop failStop,
     ILogger logger)
@@ -207,7 +207,7 @@ internal sealed partial class CheckpointFetch(
     private void ThrowIfNoSpace(HashedFile[] files)
     {
         var missing = files.Sum(file => file.Length - Math.Min(file.Length, BytesOf(file)));
-        var free = space();
+        var free = host.AvailableDiskBytes;
         if (missing > free && tryRemoveState(missing - free))
         {
             throw new IOException("The download does not fit on the disk, so this node deletes its own state first.");

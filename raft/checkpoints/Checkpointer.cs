@@ -35,7 +35,8 @@ internal sealed partial class Checkpointer(
         try
         {
             var startedAt = options.Time.GetTimestamp();
-            if (stateMachine.TryBeginCheckpoint(options.Parts, options.Digest, log.LeaderTerm, out var pending))
+            if (stateMachine.TryBeginCheckpoint(
+                options.Parts, options.CheckpointObserver.ReadDigest, log.LeaderTerm, out var pending))
             {
                 // Flush first, so that the checkpoint is never ahead of the on-disk log. A majority can commit an entry
                 // before this node has persisted it.
@@ -49,7 +50,7 @@ internal sealed partial class Checkpointer(
                 Log.Written(
                     logger, pending.Id.Index, options.Time.GetElapsedTime(startedAt).TotalSeconds,
                     pending.Pause.TotalMilliseconds, checkpoints.Current.Previous.Index);
-                options.CheckpointEnded(null);
+                options.CheckpointObserver.OnCheckpointEnded(null);
             }
 
             return checkpoints.Current.Latest.Index;
@@ -62,7 +63,7 @@ internal sealed partial class Checkpointer(
         catch (Exception e) when (!linked.IsCancellationRequested)
         {
             // The existing checkpoints are unchanged. The next attempt writes new files.
-            options.CheckpointEnded(e);
+            options.CheckpointObserver.OnCheckpointEnded(e);
             throw;
         }
         finally

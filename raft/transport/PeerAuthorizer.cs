@@ -6,7 +6,7 @@ namespace Sched.Raft;
 /// </summary>
 internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
 {
-    public PeerHello Own => new(options.ClusterId() ?? Guid.Empty, options.Self.NodeId, options.Self.Name);
+    public PeerHello Own => new(options.Peers.ClusterId ?? Guid.Empty, options.Self.NodeId, options.Self.Name);
 
     /// <summary>Returns the rejection message, shown on both sides; null if the node is accepted.</summary>
     /// <param name="peer">The node's greeting.</param>
@@ -28,7 +28,7 @@ internal sealed class PeerAuthorizer(RaftOptions options, MemberList members)
     public string? ValidateCaller(PeerHello peer, PeerCertificate? certificate) =>
         certificate is not { IsFromSecret: false }
         || members.Members.Find(peer.NodeId)?.Name == peer.Name
-        || (members.Members.Find(options.Self.NodeId) is null && options.IsExpected(certificate))
+        || (members.Members.Find(options.Self.NodeId) is null && options.Peers.IsExpected(certificate))
             ? null
             : $"Node '{peer.Name}' is not in the member list of '{Own.Name}'.";
 

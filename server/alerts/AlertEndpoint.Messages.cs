@@ -82,10 +82,15 @@ internal sealed partial class AlertEndpoint
         {
             await node.Runtime.BarrierAsync(context.CancellationToken);
             var replaces = _targets.HashOf(request.Name);
-            ThrowIf(ErrorOf(Caller.Of(context), FindTarget(request.Name)));
+            if (Find(request.Name) is not { } target)
+            {
+                return new DeleteNotificationChannelResponse();
+            }
+
+            ThrowIf(ErrorOf(Caller.Of(context), target));
             ThrowIf(ApiErrors.Of(
                 await _targets.DeleteAsync(Caller.Of(context).Text, request.Name, replaces), request.Name));
-            return new DeleteNotificationChannelResponse();
+            return new DeleteNotificationChannelResponse { Existed = true };
         });
 
     public override Task<TestNotificationChannelResponse> TestNotificationChannel(

@@ -57,7 +57,7 @@ internal sealed class BatchAlerts(Replica node)
             return null;
         }
 
-        var (space, id) = (NameOf(job.Namespace), JobMapper.IdOf(in job));
+        var (space, id) = (NameOf(job.Namespace), job.FormatId());
         var template = rejected.FollowUp.IsOnSuccess ? job.Spec.OnSuccess : job.Spec.OnDead;
         var queue = template.IsEmpty ? "" : FollowUpTemplate.Read(template).Queue;
         return new DetectedAlert(new AlertKey(space, FollowUpRejected, id), 0)

@@ -24,6 +24,7 @@ internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
     private async Task CheckAsync(CancellationToken token)
     {
         var encryptor = node.Encryptor;
+        var canEncrypt = IsKnownToMajority(encryptor);
         var unreadable = new List<KeyValuePair<string, ReadOnlyMemory<byte>>>();
         var puts = new List<PutSetting>();
         foreach (var setting in node.IsLeading ? node.Host.Read(EncryptedSettings.AllIn) : [])
@@ -33,23 +34,26 @@ internal sealed class EncryptedSettingsMonitor(Replica node, PeerTable peers)
                 continue;
             }
 
-            if (encryptor.Decrypt(setting.Value) is { } value)
+            if (encryptor.Decrypt(setting.Value) is not { } value)
+            {
+                unreadable.Add(setting);
+            }
+            else if (canEncrypt)
             {
                 // The hash keeps this from overwriting a change that a user makes in the meantime.
                 var hash = PutSetting.HashOf(setting.Value);
                 puts.Add(new PutSetting(setting.Key, encryptor.Encrypt(value)) { Replaces = hash });
             }
-            else
-            {
-                unreadable.Add(setting);
-            }
         }
 
         // A setting that was stored without a secret can be too large to encrypt.
-        puts.RemoveAll(put => put.Value.Length > Limits.SettingBytesMax || !IsKnownToMajority(encryptor));
+        puts.RemoveAll(static put => put.Value.Length > Limits.SettingBytesMax);
         try
         {
-            await node.Scheduler.RunAsync(() => ProposeAsync(puts)).WaitAsync(token);
+            if (puts.Count > 0)
+            {
+                await node.Scheduler.RunAsync(() => ProposeAsync(puts)).WaitAsync(token);
+            }
         }
         catch (Exception e) when (e is NotLeaderException or CommitUnknownException)
         {

@@ -30,7 +30,7 @@ internal static class LabelledAlerts
 
         await foreach (var (revision, spec) in new ScheduleLookup(node).ReadAllAsync())
         {
-            foreach (var target in labelled.Where(target => target.Labels.All(spec.Labels.Contains)))
+            foreach (var target in labelled.Where(target => ScheduleSetRules.MatchesLabels(spec, target.Labels)))
             {
                 found.UnionWith(AlertsOf(node, revision).Where(alerts.Contains).Select(key => (target.Name, key)));
             }

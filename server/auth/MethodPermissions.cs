@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using Google.Protobuf;
 using Grpc.Core;
 using Sched.V1;
@@ -8,11 +7,6 @@ namespace Sched.Server.Auth;
 /// <summary>The role that each RPC requires, as declared in the proto files.</summary>
 internal static class MethodPermissions
 {
-    private static readonly FrozenDictionary<string, V1.Access> ByMethod = PublicCalls.All
-        .ToFrozenDictionary(static method => $"/{method.Service.FullName}/{method.Name}", static method =>
-            method.GetOptions()?.GetExtension(AccessExtensions.Access)
-                ?? throw new InvalidOperationException($"{method.FullName} does not declare its required role."));
-
     private static readonly V1.Access Reflecting = new() { RequiredRole = Role.Read, ClusterScoped = true };
 
     private static readonly string OfPeers = $"/{PeerService.Descriptor.FullName}/";
@@ -23,7 +17,7 @@ internal static class MethodPermissions
 
     /// <summary>Whether the path is exactly that of a method that clients may call.</summary>
     public static bool IsPublic(string method) =>
-        ByMethod.ContainsKey(method) || IsHealthCheck(method) || IsReflection(method);
+        RpcOptions.Find(method) is not null || IsHealthCheck(method) || IsReflection(method);
 
     /// <summary>Whether the method belongs to the standard health service, which requires no token.</summary>
     public static bool IsHealthCheck(string? method) =>
@@ -40,7 +34,7 @@ internal static class MethodPermissions
     /// otherwise bypass authorization.
     /// </summary>
     /// <exception cref="RpcException">The method does not exist.</exception>
-    public static V1.Access? Of(string method) => ByMethod.GetValueOrDefault(method)
+    public static V1.Access? Of(string method) => RpcOptions.Find(method)?.Access
         ?? (method.StartsWith(OfPeers, StringComparison.Ordinal) || IsHealthCheck(method) ? null
             : IsReflection(method) ? Reflecting
             : throw ApiErrors.NotSupported(method).ToException());
@@ -62,11 +56,10 @@ internal static class MethodPermissions
 
     /// <summary>Authorizes a request.</summary>
     /// <param name="access">The method's requirements.</param>
-    /// <param name="caller">Receives the restrictions that apply to the request.</param>
+    /// <param name="principal">The caller's token.</param>
     /// <param name="space">The request's namespace; null for a cluster-scoped request.</param>
-    public static ApiError? Check(V1.Access access, Caller caller, string? space)
+    public static ApiError? Check(V1.Access access, Principal principal, string? space)
     {
-        var principal = caller.Principal;
         if (space is null)
         {
             return access.RequiredRole == Role.Unspecified || principal.MaySomewhere(access.RequiredRole)
@@ -79,9 +72,8 @@ internal static class MethodPermissions
             return AuthErrors.UnknownNamespace(principal, space);
         }
 
-        caller.SeesContents = principal.May(Role.Operate, space);
-        caller.IsOwnOnly = !principal.May(access.RequiredRole, space);
-        return !caller.IsOwnOnly || (access.OwnerRole != Role.Unspecified && principal.May(access.OwnerRole, space))
+        return principal.May(access.RequiredRole, space)
+            || (access.OwnerRole != Role.Unspecified && principal.May(access.OwnerRole, space))
             ? null
             : AuthErrors.PermissionDenied(principal, access.RequiredRole, space);
     }

@@ -61,8 +61,8 @@ internal sealed class ForwardedRequests(
             ApiErrors.ThrowIf(route.IsLocal ? null : route.NoLeader());
             var caller = new Caller(
                 authenticator.FindForwarded(context, submit.Token), CallerHeaders.Via(context, submit.Caller));
-            ApiErrors.ThrowIf(MethodPermissions.Check(
-                MethodPermissions.Submitting, caller, MethodPermissions.NamespaceOf(submit.Request, caller.Principal)));
+            var space = MethodPermissions.NamespaceOf(submit.Request, caller.Principal);
+            ApiErrors.ThrowIf(MethodPermissions.Check(MethodPermissions.Submitting, caller.Principal, space));
             await tokens.ConfirmAsync(caller.Principal, context.CancellationToken);
             answer.Response = await jobs.SubmitAsync(submit.Request, caller, context.CancellationToken);
         }

@@ -1,3 +1,5 @@
+using Sched.Server.Platform;
+
 namespace Sched.Server.Health;
 
 /// <summary>Raises and resolves <see cref="NodeAlerts.InternalError"/>.</summary>
@@ -28,6 +30,19 @@ internal sealed class InternalErrorAlert(NodeAlerts alerts, TimeProvider time)
                 NodeAlerts.InternalError,
                 $"Failed with an internal error: {string.Join(", ", _failed)}. The node's log has the exception.");
         }
+    }
+
+    /// <summary>Reports the bugs of a loop that reads what callers have committed, and returns the loop.</summary>
+    public PeriodicTask Watch(string part, PeriodicTask loop)
+    {
+        loop.Failed += error =>
+        {
+            if (ErrorTranslator.IsBug(error))
+            {
+                Report(part);
+            }
+        };
+        return loop;
     }
 
     public void ResolveIfQuiet()

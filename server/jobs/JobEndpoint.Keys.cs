@@ -48,7 +48,7 @@ internal sealed partial class JobEndpoint
         foreach (var item in result.Items)
         {
             var job = await node.Readers.ReadJobAsync(item.Seq);
-            response.Jobs.Add(ResultOf(JobMapper.IdOf(in job), in item).Cancelled);
+            response.Jobs.Add(ResultOf(job.FormatId(), in item).Cancelled);
         }
 
         return response;

@@ -16,7 +16,7 @@ internal sealed partial class JobEndpoint
                 ?? (request.Offset < 0 ? InvalidField("offset", "it must not be negative.") : null));
             await node.Runtime.BarrierAsync(context.CancellationToken);
             var lease = await _lookup.FindLeaseAsync(
-                space, request.Id, new FencingToken(request.FencingToken), Caller.Of(context))
+                space, request.Id, new FencingToken(request.FencingToken), context)
                 ?? throw ApiErrors.Of(ResultCode.JobNotFound, request.Id)!.ToException();
             return lease.Token.IsNone
                 ? new GetOutputResponse { Offset = request.Offset }

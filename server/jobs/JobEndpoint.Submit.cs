@@ -192,7 +192,7 @@ internal sealed partial class JobEndpoint
             ? NoJobs
             : await node.Readers.SelectJobsAsync(
                 answers.Where(static result => IsKnown(result.Code)).Select(static result => result.Seq),
-                static job => job.Seq > 0 ? new KnownJob(JobMapper.IdOf(job), job.DueMs) : null);
+                static job => job.Seq > 0 ? new KnownJob(job.FormatId(), job.DueMs) : null);
     }
 
     private static bool IsKnown(ResultCode code) =>

@@ -1,5 +1,6 @@
 using Grpc.Core;
 using Sched.Engine;
+using Sched.Leader;
 using Sched.Server.Membership;
 using Sched.Server.Output;
 using Sched.V1;
@@ -52,7 +53,7 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
         ThrowIf(FieldValidator.Id("id", request.Id));
         var index = await node.Runtime.BarrierAsync(context.CancellationToken);
         var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
-        var job = await _lookup.FindAsync(space, request.Id, epoch, Caller.Of(context))
+        var job = await _lookup.FindAsync(space, request.Id, epoch, context)
             ?? throw ApiErrors.Of(ResultCode.JobNotFound, request.Id)!.ToException();
         job.Revision = index;
         return job;
@@ -98,10 +99,11 @@ internal sealed partial class JobEndpoint(Replica node, OutputReplicator outputs
     // Only callers who may read payloads may search them, because a substring search leaks their contents.
     private JobCondition ConditionOf(JobFilter? filter, string space, Caller caller)
     {
-        ThrowIf(caller.SeesContents || filter is null or { Payload.Length: 0 }
+        var seesContents = caller.MayOperate(space) && !StaleRead.IsAllowed;
+        ThrowIf(seesContents || filter is null or { Payload.Length: 0 }
             ? null
             : AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space));
-        return node.Host.Read(engine => JobCondition.Of(filter, space, engine, caller.SeesContents));
+        return node.Host.Read(engine => JobCondition.Of(filter, space, engine, seesContents));
     }
 
     private async Task<CancelJobsResponse> CancelAsync(CancelJobsRequest request, ServerCallContext context)

@@ -1,4 +1,5 @@
 using System.Text;
+using Grpc.Core;
 using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Server.Membership;
@@ -27,12 +28,16 @@ internal sealed class JobLookup(Replica node)
             ? ApiErrors.PermanentlyPaused()
             : node.Rejection;
 
-    public async Task<Job?> FindAsync(string space, string id, long epochUnixMs, Caller caller)
+    public async Task<Job?> FindAsync(string space, string id, long epochUnixMs, ServerCallContext context)
     {
         var job = await FindRecordAsync(space, id);
-        return job.Seq == 0 || !caller.Sees(in job)
-            ? null
-            : await DescribeAsync(job, new JobMapper(epochUnixMs, space));
+        if (job.Seq == 0 || !Caller.Of(context).Sees(in job))
+        {
+            return null;
+        }
+
+        ResponseRedaction.DisableForOwner(context, in job);
+        return await DescribeAsync(job, new JobMapper(epochUnixMs, space));
     }
 
     /// <summary>Returns a page of the job's earlier attempts, newest first; null if there is no such job.</summary>
@@ -78,15 +83,16 @@ internal sealed class JobLookup(Replica node)
     /// <param name="space">The job's namespace.</param>
     /// <param name="id">The job's ID.</param>
     /// <param name="token">The lease's fencing token; none for the latest lease.</param>
-    /// <param name="caller">The caller.</param>
+    /// <param name="context">The request.</param>
     public async Task<(FencingToken Token, bool IsRunning)?> FindLeaseAsync(
-        string space, string id, FencingToken token, Caller caller)
+        string space, string id, FencingToken token, ServerCallContext context)
     {
-        if (await FindRunAsync(space, id, caller) is not var (job, run, end))
+        if (await FindRunAsync(space, id, Caller.Of(context)) is not var (job, run, end))
         {
             return null;
         }
 
+        ResponseRedaction.DisableForOwner(context, in job);
         if (end.IsDeleted)
         {
             return (FencingToken.None, false);
@@ -273,7 +279,7 @@ internal sealed class JobLookup(Replica node)
         var seq = (await node.Readers.ReadNameAsync(key)).Seq;
         if (seq > 0)
         {
-            await ReadAsync(seq);
+            await node.Readers.ReadJobAsync(seq);
             await node.Readers.ReadOutcomeAsync(seq);
         }
 
@@ -301,11 +307,9 @@ internal sealed class JobLookup(Replica node)
         node.Host.Read(engine => (RequestDefaults.NumberOf(engine, space), engine.HashKey));
 
     private async Task<string> IdAsync(long seq) =>
-        await node.Readers.ReadJobsAsync([seq]) is [{ Seq: > 0 } job] ? JobMapper.IdOf(job) : "";
+        await node.Readers.ReadJobsAsync([seq]) is [{ Seq: > 0 } job] ? job.FormatId() : "";
 
     private static string NameOf(string id) => id.Length == 0 ? "another job" : $"job '{id}'";
-
-    private Task<JobRecord> ReadAsync(long seq) => node.Readers.ReadJobAsync(seq);
 
     private async Task<JobRecord> FindRecordAsync(uint space, HashKey hashKey, byte[] id)
     {
@@ -313,12 +317,12 @@ internal sealed class JobLookup(Replica node)
         {
             // The ID has the form of a server-generated ID, which encodes a sequence number. Check that the job with
             // that number has no explicit ID and is in this namespace.
-            var made = await ReadAsync(seq);
+            var made = await node.Readers.ReadJobAsync(seq);
             return made.HasGeneratedIdIn(space) ? made : default;
         }
 
         var name = await FindNameAsync(space, hashKey, id);
-        return name.Seq == 0 ? default : await ReadAsync(name.Seq);
+        return name.Seq == 0 ? default : await node.Readers.ReadJobAsync(name.Seq);
     }
 
     // Finds a job with its run or, once finished, its outcome. Returns null if it is missing or not visible to the

@@ -12,9 +12,6 @@ namespace Sched.Server.Jobs;
 /// <summary>Maps stored jobs to API messages.</summary>
 internal sealed record JobMapper(long EpochUnixMs, string Namespace)
 {
-    public static string IdOf(in JobRecord job) =>
-        job.Id.IsEmpty ? JobIds.FromSeq(job.Seq).ToString() : Encoding.UTF8.GetString(job.Id.Span);
-
     /// <summary>The name of the schedule that started a job; empty for a job that was submitted directly.</summary>
     public static string ScheduleOf(in JobRecord job) =>
         job.Occurrence is { } occurrence ? Encoding.UTF8.GetString(occurrence.Name.Span) : "";
@@ -25,7 +22,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
         // Identify a manually triggered run by its job ID, because its fire time may not be unique.
         if (job.Occurrence is not { } occurrence || !job.Id.IsEmpty)
         {
-            return $"{space}/{IdOf(job)}";
+            return $"{space}/{job.FormatId()}";
         }
 
         // Include the schedule's internal ID, because a schedule that is deleted and recreated under the same name is a
@@ -77,7 +74,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
             message.Error = TextOf(in outcome);
         }
 
-        if (outcome.State is RunState.Dead or RunState.Unknown)
+        if (outcome.State.IsFinalFailure())
         {
             message.FailedAt = message.FinishedAt;
             message.FailedPermanently = HasFailedPermanently(in outcome);
@@ -154,7 +151,7 @@ internal sealed record JobMapper(long EpochUnixMs, string Namespace)
     private Job Of(in JobRecord job, string queue)
     {
         var spec = SpecOf(job.Spec, queue);
-        spec.Id = IdOf(job);
+        spec.Id = job.FormatId();
         spec.Due = Times.ToTimestamp(EpochUnixMs, job.DueMs);
         return new Job
         {

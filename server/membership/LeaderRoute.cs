@@ -11,10 +11,6 @@ namespace Sched.Server.Membership;
 /// </summary>
 internal sealed class LeaderRoute : IDisposable
 {
-    private const string SkipEntry = "/sched.v1.ClusterService/SkipEntry";
-
-    private static readonly string[] ReadPrefixes = ["Get", "List", "Count", "Watch"];
-
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(1);
 
@@ -61,15 +57,9 @@ internal sealed class LeaderRoute : IDisposable
     /// Whether this node handles the RPC locally while it is stuck on a log entry that it cannot apply. SkipEntry is
     /// handled if this node is the Raft leader. Reads are handled if the whole cluster is stalled.
     /// </summary>
-    public bool IsServedWhileStalled(string method) => method == SkipEntry
+    public bool IsServedWhileStalled(V1.RpcOptions rpc) => rpc.Forwarding.ServedByStalledLeader
         ? _status.Stall is not null && _raft.LeaderTerm >= 0
-        : _node.Runtime.IsHalted && IsRead(method);
-
-    public static bool IsRead(string method)
-    {
-        var name = method[(method.LastIndexOf('/') + 1)..];
-        return Array.Exists(ReadPrefixes, prefix => name.StartsWith(prefix, StringComparison.Ordinal));
-    }
+        : _node.Runtime.IsHalted && rpc.IsReadOnly;
 
     /// <summary>The time since this node last had contact with a leader.</summary>
     public TimeSpan StateAge => _node.Runtime.TimeWithoutLeader;

@@ -28,7 +28,14 @@ internal sealed class Replica(LocalNode node, NodeStatus status)
     public TimeProvider WaitTime { get => field ?? Time; init; }
 
     public required EngineHost Host { get; init; }
-    public required LeaderRuntime Runtime { get; init; }
+
+    /// <summary>Set once, after construction, because the runtime's dependencies read this replica.</summary>
+    public LeaderRuntime Runtime
+    {
+        get => field ?? throw new InvalidOperationException("The replica's leader runtime is not set.");
+        set;
+    }
+
     public required IRecordReader Readers { get; init; }
 
     /// <summary>The keys for the secrets in the cluster state; null to store them unencrypted.</summary>

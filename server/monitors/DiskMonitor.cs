@@ -27,13 +27,6 @@ internal sealed partial class DiskMonitor(
     // Completes when the node needs a restart. The result is true if it must first wait for free disk space.
     private readonly TaskCompletionSource<bool> _restart = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>
-    /// Returns the number of bytes that checkpoints and checkpoint downloads may write. They may use half of the disk
-    /// reserve, because a completed checkpoint lets older files be deleted.
-    /// </summary>
-    public static long CapacityOf(DiskState disk, NodeSettings settings) =>
-        (disk.FreeBytes ?? long.MaxValue) - (settings.DiskReserveBytes / 2);
-
     public PeriodicTask NewLoop() => new(Interval, CheckAsync, _logger);
 
     /// <summary>Waits until there is enough free space to open the log.</summary>

@@ -38,6 +38,19 @@ internal sealed class HangMonitor(
         return work.IsCompleted;
     }
 
+    /// <summary>Waits for startup to finish. Gives up if shutdown has been requested and the disk is hung.</summary>
+    public async Task WaitForStartupAsync(Task starting, CancellationToken stopping)
+    {
+        var stopped = Task.Delay(Timeout.InfiniteTimeSpan, stopping);
+        await Task.WhenAny(starting, stopped);
+        if (!await WaitUnlessHungAsync(starting))
+        {
+            throw new OperationCanceledException(stopping);
+        }
+
+        await starting;
+    }
+
     /// <summary>Checks the disk once.</summary>
     public async Task CheckAsync(CancellationToken token)
     {

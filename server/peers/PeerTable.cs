@@ -10,7 +10,7 @@ namespace Sched.Server.Peers;
 /// The members of the cluster and the connections to them. The members come from the node's settings until it has the
 /// replicated member list.
 /// </summary>
-internal sealed class PeerTable : IDisposable
+internal sealed class PeerTable : IPeerDirectory, IDisposable
 {
     private readonly NodeSettings _settings;
     private readonly Func<MemberAddress, PeerLink> _connect;
@@ -49,6 +49,8 @@ internal sealed class PeerTable : IDisposable
 
     /// <summary>This node's cluster ID; null if it has none yet.</summary>
     public Func<Guid?> ClusterId { get; init; } = static () => null;
+
+    Guid? IPeerDirectory.ClusterId => ClusterId();
 
     /// <summary>
     /// The last report that a member of a cluster sent while this node had no member list; null if there was none.

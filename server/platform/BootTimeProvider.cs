@@ -10,10 +10,10 @@ internal sealed class BootTimeProvider : TimeProvider
 {
     private const long NanosecondsPerSecond = 1_000_000_000;
 
-    /// <summary>An offset added to the wall clock. Only tests/hooks sets it.</summary>
+    /// <summary>An offset added to the wall clock. Only tests/programs/hooks sets it.</summary>
     public static Func<TimeSpan>? WallError { get; set; }
 
-    /// <summary>An offset added to the monotonic clock, in nanoseconds. Only tests/hooks sets it.</summary>
+    /// <summary>An offset added to the monotonic clock, in nanoseconds. Only tests/programs/hooks sets it.</summary>
     public static long UptimeOffsetNs { get; set; }
 
     public override DateTimeOffset GetUtcNow() =>

@@ -50,7 +50,7 @@ internal sealed class CascadingDelete(Replica node, string space, string queue, 
             await CancelAsync(
                 new() { Queue = queue, States = { JobState.Scheduled, JobState.Ready, JobState.Leased } }, since);
             await CancelAsync(
-                new() { Queue = queue, States = { JobState.Dead, JobState.Unknown }, Blocking = true }, since);
+                new() { Queue = queue, States = { JobStateSets.FinalFailures }, Blocking = true }, since);
         }
 
         var applied = await node.Runtime.ProposeAsync(caller.Text, NewCommand(isForced));

@@ -171,7 +171,7 @@ internal sealed class KeyBacklogReader(Replica node)
         };
         if (head.IsReady && job.Seq > 0)
         {
-            message.OldestJob = JobMapper.IdOf(in job);
+            message.OldestJob = job.FormatId();
             message.OldestReady = Times.ToTimestamp(context.EpochUnixMs, head.DueMs);
         }
 

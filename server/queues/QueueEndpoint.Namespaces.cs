@@ -2,6 +2,7 @@ using Grpc.Core;
 using Sched.Engine;
 using Sched.Server.Jobs;
 using Sched.V1;
+using Sched.Wire.Api;
 using static Sched.Server.Requests.ApiErrors;
 
 namespace Sched.Server.Queues;
@@ -87,7 +88,18 @@ internal sealed partial class QueueEndpoint
     {
         var delete = new CascadingDelete(node, space, queue, Caller.Of(context));
         await node.Runtime.BarrierAsync(context.CancellationToken);
-        return isCheck ? await delete.CheckAsync(isForced) : await delete.DeleteAsync(isForced);
+        var notFound = NameOf(queue.Length > 0 ? ErrorReason.QueueNotFound : ErrorReason.NamespaceNotFound);
+        try
+        {
+            var deletion = isCheck ? await delete.CheckAsync(isForced) : await delete.DeleteAsync(isForced);
+            deletion.Existed = true;
+            return deletion;
+        }
+        catch (RpcException error) when (ErrorTrailer.Read(error)?.Reason == notFound)
+        {
+            // Any step can find that an earlier or concurrent request has completed the deletion.
+            return new Deletion { IsDone = true };
+        }
     }
 
     private static Namespace MessageOf(NamespaceView view, int alerts, long epochUnixMs) => new()

@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Sched.Engine;
-using Sched.Server.Jobs;
 using Sched.Server.Membership;
 using Sched.V1;
 using static Sched.Server.Requests.ApiErrors;
@@ -55,38 +54,8 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
         node.Scheduler.RunAsync(async () =>
         {
             var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Name("name", request.Name)
-                | PolicyValidator.Retry("retry", request.Retry)
-                | PolicyValidator.RunTimeout("run_timeout", request.RunTimeout)
-                | PolicyValidator.QueueLimits("limits", request.Limits)
-                | PolicyValidator.History("retention", request.Retention)
-                | PolicyValidator.Aging("aging", request.Aging)
-                | PolicyValidator.Known("ordering", request.Ordering)
-                | (request is { Set.Length: > 0, Ordering: not Ordering.Unspecified }
-                    ? InvalidField("ordering", "it cannot be combined with set. An operator must set it.")
-                    : null)
-                | (request.Set.Length == 0 ? null : FieldValidator.Name("set", request.Set))
-                | (request is { Set.Length: > 0, ResetDeclaredLimits: true }
-                    ? InvalidField("reset_declared_limits", "it cannot be combined with set. Omit one of them.")
-                    : null));
-            var caller = Caller.Of(context);
-            ThrowIf(caller.IsOwnOnly && !MayDeclare(caller, space, request)
-                ? AuthErrors.PermissionDenied(caller.Principal, Role.Operate, space)
-                : null);
-            var defaults = (request.Retry is null ? RunPolicy.Unset : PolicyMapper.PolicyOf(request.Retry)) with
-            {
-                RunTimeoutMs = PolicyMapper.RunTimeoutOf(request.RunTimeout),
-            };
-            var put = new PutQueue(space, request.Name, defaults)
-            {
-                Limits = PolicyMapper.LimitsOf(request.Limits),
-                History = PolicyMapper.HistoryOf(request.Retention),
-                AgingMs = request.Aging is null ? 0 : Times.CeilingMs(request.Aging),
-                Ordering = (KeyOrdering)Math.Max(0, (int)request.Ordering - 1),
-                Application = Principal.MarkOf(request.Set),
-                ResetsDeclared = request.ResetDeclaredLimits,
-            };
-            return await PutAsync(put, space, request.Name, context);
+            ThrowIf(QueueRequests.Validate(node, Caller.Of(context), space, request));
+            return await PutAsync(QueueRequests.ToCommand(space, request), space, request.Name, context);
         });
 
     public override Task<PutQueueResponse> PauseQueue(PauseQueueRequest request, ServerCallContext context) =>
@@ -166,10 +135,6 @@ internal sealed partial class QueueEndpoint(Replica node, RecentStats recent) : 
             var pause = new PauseQueue(space, request.Name, isPaused) { Note = isPaused ? request.Note : "" };
             return PutAsync(pause, space, request.Name, context);
         });
-
-    private bool MayDeclare(Caller caller, string space, PutQueueRequest request) =>
-        caller.Principal.MayTakeFrom(space, request.Name)
-        && caller.Owns(node.Host.Read(engine => engine.Schedules.OwnerOfSet(space, request.Set)));
 
     // Hides queues that a restricted caller cannot lease from. Also clears the last error, which may come from another
     // application's job.

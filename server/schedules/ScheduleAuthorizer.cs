@@ -11,9 +11,6 @@ namespace Sched.Server.Schedules;
 /// </summary>
 internal sealed class ScheduleAuthorizer(Replica node)
 {
-    // The label in which the SDK records a schedule's set.
-    private const string SetLabel = "sched/set";
-
     private readonly ScheduleLookup _lookup = new(node);
 
     /// <summary>Reads a schedule that the caller may access. The node's state must be up to date.</summary>
@@ -155,5 +152,5 @@ internal sealed class ScheduleAuthorizer(Replica node)
     private static string? SetOf(in JobRecord revision) =>
         SetOf(V1.ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span));
 
-    private static string? SetOf(V1.ScheduleSpec? schedule) => schedule?.Labels.GetValueOrDefault(SetLabel);
+    private static string? SetOf(V1.ScheduleSpec? schedule) => schedule is { Set.Length: > 0 } ? schedule.Set : null;
 }

@@ -50,7 +50,7 @@ internal sealed partial class ScheduleEndpoint
         if (result.Code == ResultCode.InvalidState)
         {
             var run = await node.Readers.ReadJobAsync(result.Seq);
-            throw NoCapacityForRun(request.Name, JobMapper.IdOf(in run)).ToException();
+            throw NoCapacityForRun(request.Name, run.FormatId()).ToException();
         }
 
         ThrowIf(node.ErrorsOf(space).Of(

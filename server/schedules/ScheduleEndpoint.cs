@@ -46,7 +46,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             var (view, revision, queue) = await _guard.FindAsync(caller, space, request.Name);
 
             // An owner may put the schedule back, and would erase a payload that it had not received.
-            caller.SeesContents |= !StaleRead.IsAllowed && _guard.Owns(caller, space, in revision);
+            ResponseRedaction.Of(context).IsEnabled &= StaleRead.IsAllowed || !_guard.Owns(caller, space, in revision);
             var messages = new ScheduleMapper(epoch, space, node.Zones, node.Runtime.NowMs);
             var schedule = messages.Of(view, in revision, queue);
             schedule.Running.Add(await _lookup.ListRunsAsync(view));
@@ -82,7 +82,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             };
 
             // A page can mix the caller's own schedules with others, so the query redacts them one by one.
-            caller.SeesContents = !StaleRead.IsAllowed;
+            ResponseRedaction.Of(context).IsEnabled = StaleRead.IsAllowed;
 
             var index = await node.Runtime.BarrierAsync(context.CancellationToken);
             var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
@@ -104,8 +104,25 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
 
     public override Task<ChangeSchedulesResponse> DeleteSchedules(
         ChangeSchedulesRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(() => ChangeAsync(
-            request, request.CancelRunning ? ScheduleChange.DeleteAndCancel : ScheduleChange.Delete, context));
+        node.Scheduler.RunAsync(async () =>
+        {
+            var response = await ChangeAsync(
+                request, request.CancelRunning ? ScheduleChange.DeleteAndCancel : ScheduleChange.Delete, context);
+            foreach (var (i, result) in response.Results.Index())
+            {
+                if (result.Error?.Reason == ApiErrors.NameOf(ErrorReason.ScheduleNotFound))
+                {
+                    result.Changed = new ChangedSchedule { Name = request.Names[i] };
+                }
+                else if (result.Changed is { Superseded: false } deleted)
+                {
+                    // The engine accepts a versioned delete of a missing schedule, but records no change for it.
+                    deleted.Existed = deleted.Change.Length > 0 || request.Versions.ElementAtOrDefault(i) == 0;
+                }
+            }
+
+            return response;
+        });
 
     public override Task<SubmitJobResponse> TriggerSchedule(
         TriggerScheduleRequest request, ServerCallContext context) =>
@@ -115,43 +132,26 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         BackfillScheduleRequest request, ServerCallContext context) =>
         node.Scheduler.RunAsync(() => BackfillAsync(request, context));
 
-    public override Task<ClaimScheduleSetResponse> ClaimScheduleSet(
-        ClaimScheduleSetRequest request, ServerCallContext context) =>
-        node.Scheduler.RunAsync(async () =>
-        {
-            var space = RequestDefaults.Namespace(request.Namespace);
-            ThrowIf(FieldValidator.Name("set", request.Set) ?? FieldValidator.Name("build", request.Build));
-            var caller = Caller.Of(context);
-            ThrowIf(await _guard.ErrorOfClaimAsync(caller, space, request.Set, context.CancellationToken));
-            var applied = await node.Runtime.ProposeAsync(
-                caller.Text, new ClaimScheduleSet(space, request.Set, request.Build)
-                {
-                    Owner = caller.KeyOwnerIn(space),
-                    Process = request.Process,
-                    IsStopping = request.Stopping,
-                    State = [.. request.State],
-                });
-            ThrowIf(node.ErrorsOf(space).Of(applied.Result.Code, request.Set, queue: ""));
-            return new ClaimScheduleSetResponse
-            {
-                IsOwner = applied.Result.Number == 1,
-                State = { node.Host.Read(engine => engine.Schedules.StateOfSet(space, request.Set)) },
-            };
-        });
-
     /// <param name="owners">If the request restores earlier revisions, their owners.</param>
+    /// <param name="rejections">If the request applies a schedule set, the error of each schedule to skip.</param>
+    /// <param name="build">If the request applies a schedule set, the application's build.</param>
     private async Task<ChangeSchedulesResponse> PutAsync(
-        PutSchedulesRequest request, ServerCallContext context, long[]? owners = null)
+        PutSchedulesRequest request, ServerCallContext context, long[]? owners = null, ApiError?[]? rejections = null,
+        string build = "")
     {
         var (space, caller) = (RequestDefaults.Namespace(request.Namespace), Caller.Of(context));
         RequestDefaults.CheckBlock("schedules", request.Schedules.Count);
         RequestDefaults.CheckBytes(request.CalculateSize());
         var epoch = await node.EpochUnixMsAsync(context.CancellationToken);
         var (puts, faults) = await MergeAsync(request, space, epoch, context);
+        rejections?.CopyTo(faults, 0);
         await _guard.CheckSetsAsync(caller, space, puts, faults, context.CancellationToken);
         var intervalMsMin = node.Host.Read(engine => engine.Namespaces.ScheduleIntervalMs(space));
         var calendarOf = CalendarsOf(space);
-        var requests = new ScheduleRequests(epoch, space, node.Zones, caller, intervalMsMin, calendarOf);
+        var requests = new ScheduleRequests(epoch, space, node.Zones, caller, intervalMsMin, calendarOf)
+        {
+            Build = build,
+        };
         var specs = await ReadAsync(requests, space, puts, owners, faults, context);
         var results = faults.Select(static error => new ScheduleResult { Error = error?.ToItem() }).ToArray();
 
@@ -351,7 +351,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
         var owner = Caller.Of(context).KeyOwnerIn(space);
         var results = new ScheduleResult[request.Names.Count];
         var sound = new List<int>();
-        var runs = change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp;
+        var runs = change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared;
         await node.Runtime.BarrierAsync(context.CancellationToken);
         for (var i = 0; i < results.Length; i++)
         {
@@ -371,7 +371,7 @@ internal sealed partial class ScheduleEndpoint(Replica node) : ScheduleService.S
             new ChangeSchedules(space, [.. positions.Select(i => Encoding.UTF8.GetBytes(request.Names[i]))], change)
             {
                 Call = Caller.Of(context).Call,
-                Note = change == ScheduleChange.Pause ? request.Note : "",
+                Note = change is ScheduleChange.Pause or ScheduleChange.PauseUndeclared ? request.Note : "",
                 Versions = request.Versions.Count == 0 ? [] : [.. positions.Select(i => request.Versions[i])],
                 VersionOwner = owner,
             });

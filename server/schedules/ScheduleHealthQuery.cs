@@ -131,7 +131,7 @@ internal sealed class ScheduleHealthQuery(Replica node, ScheduleLookup lookup, S
     private async Task AddFailureAsync(ScheduleHealth row, ScheduleView view, string space, long epochUnixMs)
     {
         var failed = view.RecentRuns.TakeWhile(static line => line.State != RunState.Succeeded)
-            .LastOrDefault(static line => line.State is RunState.Dead or RunState.Unknown);
+            .LastOrDefault(static line => line.State.IsFinalFailure());
         if (failed.Run == 0)
         {
             // None of the recent runs failed, but that list omits manually triggered runs, so check the last run too.

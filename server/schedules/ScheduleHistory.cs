@@ -112,7 +112,8 @@ internal sealed class ScheduleHistory(Replica node)
     public async Task<bool> IsThereAsync(HistoricalChange past, ScheduleView present) =>
         present.Revision == past.Record.Seq
         || (await ReadAsync([present.Revision]) is [{ Record.Template: not null } now]
-            && SpecOf(now.Record).Equals(SpecOf(past.Record)));
+            && new ScheduleSpec(SpecOf(now.Record)) { Build = "" }
+                .Equals(new ScheduleSpec(SpecOf(past.Record)) { Build = "" }));
 
     /// <summary>
     /// Whether the schedule was paused or resumed after the given change. Changes in <c>except</c> are ignored.

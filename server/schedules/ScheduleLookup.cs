@@ -87,7 +87,7 @@ internal sealed class ScheduleLookup(Replica node)
     {
         var manually = view.ManualRuns.Count == 0 ? [] : await node.Readers.ReadJobsAsync([.. view.ManualRuns]);
         return [.. view.Runs.Select(run => Array.Find(manually, job => job.Seq == run) is { Seq: > 0 } found
-            ? JobMapper.IdOf(in found)
+            ? found.FormatId()
             : JobIds.FromSeq(run).ToString())];
     }
 
@@ -95,7 +95,7 @@ internal sealed class ScheduleLookup(Replica node)
     public async Task AddErrorsAsync(Schedule schedule, ScheduleView view, int countMax)
     {
         var failed = view.RecentRuns.Index()
-            .Where(static line => line.Item.State is RunState.Dead or RunState.Unknown)
+            .Where(static line => line.Item.State.IsFinalFailure())
             .Take(countMax).ToArray();
         if (failed.Length == 0)
         {
@@ -105,7 +105,7 @@ internal sealed class ScheduleLookup(Replica node)
         var ends = await node.Readers.ReadOutcomesAsync([.. failed.Select(static line => line.Item.Run)]);
         foreach (var ((place, _), end) in failed.Zip(ends))
         {
-            schedule.RecentRuns[place].Error = end.State is RunState.Dead or RunState.Unknown
+            schedule.RecentRuns[place].Error = end.State.IsFinalFailure()
                 ? JobMapper.TextOf(end.Detail, end.End)
                 : "";
         }

@@ -33,6 +33,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
             Etag = ScheduleRequests.EtagOf(view.Revision),
             State = StateOf(view, definition.Times.Manual),
             PauseNote = view.Note,
+            PausedBySet = view.IsPausedBySet,
             Description = words,
             Waiting = view.Waiting,
             LastSuccess = view.SucceededMs == 0 ? null : Times.ToTimestamp(epochUnixMs, view.SucceededMs),
@@ -145,7 +146,7 @@ internal sealed class ScheduleMapper(long epochUnixMs, string space, ZoneData zo
         LongestRun = day.LongestMs == 0 ? null : Times.ToDuration(day.LongestMs),
     };
 
-    private static ScheduleState StateOf(ScheduleView view, bool isManual) =>
+    public static ScheduleState StateOf(ScheduleView view, bool isManual) =>
         view.IsPaused ? ScheduleState.Paused
         : !isManual && view is { IsExhausted: true, Armed.Count: 0, Waiting: 0, Runs.Count: 0 }
             ? ScheduleState.Completed

@@ -55,9 +55,9 @@ internal sealed class ScheduleQuery
             return true;
         }
 
-        var labels = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span).Labels;
-        return _labels.All(label => labels.TryGetValue(label.Key, out var value) && value == label.Value)
-            && (IsIn(Encoding.UTF8.GetString(revision.Id.Span)) || labels.Values.Any(IsIn));
+        var spec = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span);
+        return ScheduleSetRules.MatchesLabels(spec, _labels)
+            && (IsIn(Encoding.UTF8.GetString(revision.Id.Span)) || IsIn(spec.Set) || spec.Labels.Values.Any(IsIn));
     }
 
     private bool IsIn(string text) => text.Contains(_contains, StringComparison.OrdinalIgnoreCase);

@@ -32,6 +32,9 @@ internal sealed class ScheduleRequests(
     private readonly JobRequests _jobs = new(epochUnixMs, caller, space);
     private readonly ScheduleTimesValidator _times = new(space, zones, intervalMsMin, calendarOf ?? (static _ => null));
 
+    /// <summary>The application build to store with the definitions; empty for none.</summary>
+    public string Build { get; init; } = "";
+
     /// <summary>The queue names, indexed by <see cref="NewJob.Queue"/>.</summary>
     public string[] Queues => _jobs.Queues;
 
@@ -74,6 +77,8 @@ internal sealed class ScheduleRequests(
         var error = NameError($"{field}.name", schedule.Name)
             | versionError
             | FieldValidator.Map($"{field}.labels", schedule.Labels)
+            | ScheduleSetRules.ValidateLabels($"{field}.labels", schedule)
+            | FieldValidator.Key($"{field}.set", schedule.Set)
             | FieldValidator.Note($"{field}.runbook", schedule.Runbook)
             | RulesError($"{field}.policy", schedule.Policy)
             | UnusedOptionValidator.ErrorOf(field, schedule)
@@ -81,6 +86,7 @@ internal sealed class ScheduleRequests(
             | JobError($"{field}.job", schedule.Job, schedule.Times?.TimeZone ?? "", owner, out spec);
         if (error is null)
         {
+            var seedName = ScheduleTimesReader.OwnerOf(space, schedule.Name);
             spec = spec with
             {
                 Name = Encoding.UTF8.GetBytes(schedule.Name),
@@ -96,10 +102,13 @@ internal sealed class ScheduleRequests(
                     MovesOccurrences = schedule.Times.NonBusinessDay > V1.NonBusinessDayPolicy.Skip,
                     TimesHash = TimesHashOf(schedule.Times),
                 },
-                Definition = DefinitionOf(schedule, ScheduleTimesReader.OwnerOf(space, schedule.Name)),
+                Definition = DefinitionOf(schedule, seedName),
                 IsPaused = schedule.Paused,
             };
             spec = WithHash(in spec, _jobs.Queues[spec.Job.Queue]);
+
+            // The hash omits the build, so that a deployment with the same declaration is not a change.
+            spec = Build.Length == 0 ? spec : spec with { Definition = DefinitionOf(schedule, seedName, Build) };
         }
 
         return error;
@@ -182,9 +191,8 @@ internal sealed class ScheduleRequests(
         return error;
     }
 
-    // Serializes the definition without the job and the policy, which are stored separately. Serialization is
-    // deterministic, so that equal requests produce the same bytes.
-    private static ReadOnlyMemory<byte> DefinitionOf(ScheduleSpec schedule, string owner)
+    // Serializes the definition without the job and the policy, which are stored separately.
+    private static ReadOnlyMemory<byte> DefinitionOf(ScheduleSpec schedule, string owner, string build = "")
     {
         var definition = new ScheduleSpec
         {
@@ -192,16 +200,24 @@ internal sealed class ScheduleRequests(
             Times = Normalize(schedule.Times),
             Labels = { schedule.Labels },
             Runbook = schedule.Runbook,
+            Set = schedule.Set,
+            Build = build,
 
             // Keep an external job's queue name, because it tells the calendar to make the runs due early.
             Job = schedule.Job?.Queue is { } queue && PingQueue.ScheduleOf(queue) is not null
                 ? new V1.JobSpec { Queue = queue }
                 : null,
         };
+        return Serialize(definition);
+    }
+
+    /// <summary>Serializes deterministically, so that equal schedules produce the same bytes.</summary>
+    public static byte[] Serialize(ScheduleSpec schedule)
+    {
         using var bytes = new MemoryStream();
         using (var output = new CodedOutputStream(bytes, leaveOpen: true) { Deterministic = true })
         {
-            definition.WriteTo(output);
+            schedule.WriteTo(output);
         }
 
         return bytes.ToArray();
@@ -211,7 +227,7 @@ internal sealed class ScheduleRequests(
         ? (long)(ContentHash.Hash(Normalize(times).ToByteArray()) >> 1)
         : 0;
 
-    private static ScheduleTimes Normalize(ScheduleTimes times) =>
+    public static ScheduleTimes Normalize(ScheduleTimes times) =>
         new(times) { TimeZone = times.TimeZone.Length == 0 ? "UTC" : times.TimeZone };
 
     private static ApiError? RulesError(string field, SchedulePolicy? rules)

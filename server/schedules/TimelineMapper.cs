@@ -82,7 +82,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
     }
 
     private static bool IsWrong(TimelineRun run) =>
-        run.StartMs is null || run.State is RunState.Dead or RunState.Unknown or RunState.Expired;
+        run.StartMs is null || run.State.IsFinalFailureOrExpired();
 
     private static bool IsDelayed(TimelineRun run) => run.WaitMs >= TimelineForecast.LongMs;
 
@@ -144,7 +144,7 @@ internal sealed class TimelineMapper(Replica node, long epochUnixMs, long nowMs)
 
         if (!IsDelayed(run) || (IsWrong(run) && run.Alike > 0))
         {
-            return run.State is RunState.Dead or RunState.Unknown ? $"{subject} failed."
+            return run.State.IsFinalFailure() ? $"{subject} failed."
                 : run.State == RunState.Expired ? $"{subject} could not start in time."
                 : "";
         }

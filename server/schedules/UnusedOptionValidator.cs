@@ -51,7 +51,7 @@ internal static class UnusedOptionValidator
     [
         ("times.cron", times.Cron.Count > 0), ("times.every", times.Every.Count > 0),
         ("times.every_days", times.EveryDays is not null), ("times.rrule", times.Rrule.Count > 0),
-        ("times.at", times.At.Count > 0), ("times.fixed_delay", times.FixedDelay.Length > 0),
+        ("times.at", times.At.Count > 0),
         ("times.exclude", times.Exclude.Count > 0), ("times.calendar", times.Calendar.Length > 0),
         ("times.start", times.Start is not null), ("times.end", times.End is not null),
         ("policy.overlap", policy.Overlap is > Overlap.Skip and not Overlap.AllowAll),

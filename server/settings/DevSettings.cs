@@ -16,32 +16,9 @@ internal static class DevSettings
     /// Where the API listens. Null: on the default port, or on any free port if that is in use.
     /// </param>
     /// <param name="data">The data directory. Null: a temporary directory, deleted on exit.</param>
-    public static NodeSettings Make(LogLevel level, IPEndPoint? wanted, string? data)
-    {
-        var taken = new List<int> { wanted?.Port ?? 0 };
-        var api = wanted ?? FreePort(DefaultPort, taken);
-        var raft = FreePort(DefaultPort + 1, taken);
-        var peer = FreePort(DefaultPort + 2, taken);
-        return new NodeSettings
-        {
-            Name = "dev",
-            Cluster = "dev",
-            DataDirectory = data ?? Directory.CreateTempSubdirectory("schedd-dev-").FullName,
-            IsTemporary = data is null,
-            Api = api,
-            ApiAddress = api.ToString(),
-            Http = NextPort(DefaultPort + 3),
-            Raft = raft,
-            Peer = peer,
-            Members = [new MemberAddress("dev", raft, peer)],
-            Bootstrap = true,
-            NeedsTokens = false,
-            ExpectedJobs = 100_000,
-            DiskReserveBytes = DiskReserveBytes,
-            LogLevel = level,
-            IsDev = true,
-        };
-    }
+    public static NodeSettings Make(LogLevel level, IPEndPoint? wanted, string? data) => Create(
+        level, wanted, data ?? Directory.CreateTempSubdirectory("schedd-dev-").FullName, isTemporary: data is null,
+        prefersDefaultPorts: true);
 
     /// <summary>
     /// Moves a node that lost one of its ports to ports that the system picks. Nodes that start together would
@@ -49,22 +26,8 @@ internal static class DevSettings
     /// </summary>
     /// <param name="settings">The settings of the failed start.</param>
     /// <param name="wanted">Where the API must listen, or null.</param>
-    public static NodeSettings OnOtherPorts(NodeSettings settings, IPEndPoint? wanted)
-    {
-        var taken = new List<int> { wanted?.Port ?? 0 };
-        var api = wanted ?? FreePort(0, taken);
-        var raft = FreePort(0, taken);
-        var peer = FreePort(0, taken);
-        return settings with
-        {
-            Api = api,
-            ApiAddress = api.ToString(),
-            Http = FreePort(0, taken),
-            Raft = raft,
-            Peer = peer,
-            Members = [new MemberAddress(settings.Name, raft, peer)],
-        };
-    }
+    public static NodeSettings OnOtherPorts(NodeSettings settings, IPEndPoint? wanted) =>
+        Create(settings.LogLevel, wanted, settings.DataDirectory, settings.IsTemporary, prefersDefaultPorts: false);
 
     /// <summary>
     /// Reads the --api flag given with --dev. Development nodes ignore the environment and the configuration file.
@@ -84,6 +47,36 @@ internal static class DevSettings
         raw.Errors.Add($"--{SettingKeys.Api}: '{text}' is not a loopback HOST:PORT, which --dev requires. "
             + "Use 127.0.0.1:PORT.");
         return null;
+    }
+
+    private static NodeSettings Create(
+        LogLevel level, IPEndPoint? wanted, string directory, bool isTemporary, bool prefersDefaultPorts)
+    {
+        var taken = new List<int> { wanted?.Port ?? 0 };
+        var api = wanted ?? PickPort(DefaultPort);
+        var raft = PickPort(DefaultPort + 1);
+        var peer = PickPort(DefaultPort + 2);
+        return new NodeSettings
+        {
+            Name = "dev",
+            Cluster = "dev",
+            DataDirectory = directory,
+            IsTemporary = isTemporary,
+            Api = api,
+            ApiAddress = api.ToString(),
+            Http = prefersDefaultPorts ? NextPort(DefaultPort + 3) : FreePort(0, taken),
+            Raft = raft,
+            Peer = peer,
+            Members = [new MemberAddress("dev", raft, peer)],
+            Bootstrap = true,
+            NeedsTokens = false,
+            ExpectedJobs = 100_000,
+            DiskReserveBytes = DiskReserveBytes,
+            LogLevel = level,
+            IsDev = true,
+        };
+
+        IPEndPoint PickPort(int defaultPort) => FreePort(prefersDefaultPorts ? defaultPort : 0, taken);
     }
 
     // Returns the preferred port if it is free, otherwise any free port. Another process can still take it before

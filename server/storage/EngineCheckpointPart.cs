@@ -30,6 +30,16 @@ internal sealed class EngineCheckpointPart(DataDirectory directory, EngineHost h
     public MemoryBudget Budget { get; init; } = new(limitBytes: 0);
 
     /// <summary>
+    /// Snapshots an empty state to warm up the JIT. Otherwise compiling the snapshot code would delay applying log
+    /// entries during the first checkpoint.
+    /// </summary>
+    public static void WarmUpSnapshotCode()
+    {
+        using var empty = new EngineHost(new UnopenedStore());
+        empty.WriteSnapshot(Stream.Null);
+    }
+
+    /// <summary>
     /// Modifies the engine state in a checkpoint, offline. If the manifest belongs to another checkpoint part, it is
     /// returned unchanged.
     /// </summary>

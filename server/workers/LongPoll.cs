@@ -173,7 +173,7 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
         var taken = new LeasedJob
         {
             Lease = new LeaseName(_session!.Id, lease.Token, run.Seq).ToString(),
-            Id = JobMapper.IdOf(job),
+            Id = job.FormatId(),
             Type = body.Type,
             Attempt = run.Attempt,
             Payload = Google.Protobuf.ByteString.CopyFrom(body.Payload.Span),
@@ -183,7 +183,7 @@ internal sealed class LongPoll(Replica node, int max) : IWorkerSink
             FencingToken = lease.Token.Value,
             Key = System.Text.Encoding.UTF8.GetString(job.Spec.Key.Span),
             Cancelling = run.IsCancelling,
-            Batch = job.Occurrence is null ? delivered.Batch : JobMapper.IdOf(job),
+            Batch = job.Occurrence is null ? delivered.Batch : job.FormatId(),
         };
         (taken.ParentResult, taken.ParentResultTruncated) = StoredResult.Read(body.ParentResult);
         foreach (var (name, value) in body.Headers)

@@ -144,7 +144,7 @@ internal sealed partial class WorkerConnection(
     {
         var caller = Caller.Of(context);
         var (space, principal) = (MethodPermissions.NamespaceOf(hello, caller.Principal), caller.Principal);
-        return MethodPermissions.Check(MethodPermissions.Working, caller, space)
+        return MethodPermissions.Check(MethodPermissions.Working, principal, space)
             ?? hello.Queues.Select(queue => (Space: space, Queue: queue)).Concat(QueuesOf(hello.ResumeSession))
                 .Where(wanted => !principal.MayTakeFrom(wanted.Space, wanted.Queue))
                 .Select(wanted => AuthErrors.NotYourQueue(principal.Name, wanted.Space, wanted.Queue)).FirstOrDefault();

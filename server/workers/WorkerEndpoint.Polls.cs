@@ -22,7 +22,7 @@ internal sealed partial class WorkerEndpoint
         var caller = Caller.Of(context);
         var space = MethodPermissions.NamespaceOf(request, caller.Principal);
         ApiErrors.ThrowIf(ErrorOf(request)
-            ?? MethodPermissions.Check(MethodPermissions.Working, caller, space)
+            ?? MethodPermissions.Check(MethodPermissions.Working, caller.Principal, space)
             ?? (caller.Principal.MayTakeFrom(space, request.Queue)
                 ? null
                 : AuthErrors.NotYourQueue(caller.Principal.Name, space, request.Queue)));

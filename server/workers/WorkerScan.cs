@@ -111,7 +111,7 @@ internal sealed class WorkerScan(Replica node)
         // A job that has finished in the meantime may no longer have a record.
         return Enumerable.Range(0, jobs.Length).Where(i => jobs[i].Seq != 0).Select(i => new WorkerJob
         {
-            Id = JobMapper.IdOf(in jobs[i]),
+            Id = jobs[i].FormatId(),
             Type = JobBody.Read(jobs[i].Spec.Body).Type,
             Queue = queues[i],
             LeasedAt = Times.ToTimestamp(epochUnixMs, leases[i].Run.LeasedMs),

@@ -30,7 +30,7 @@ internal static class Checkout
         return File.Exists(path) ? path : throw new InvalidOperationException($"{path} not found. Run 'make build'.");
     }
 
-    /// <summary>Environment variables that inject a fault from <c>tests/hooks</c> into a process.</summary>
+    /// <summary>Environment variables that inject a fault from <c>tests/programs/hooks</c> into a process.</summary>
     /// <param name="fault">The fault, in the form SCHED_TEST_NAME=value.</param>
     public static string[] HookedWith(string fault) => [$"DOTNET_STARTUP_HOOKS={Hooks}", fault];
 

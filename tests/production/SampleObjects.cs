@@ -46,7 +46,7 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
         ("an old version of a cancelled job", async () => await SetAsync("withdrawn", "outdated", Version)),
         ("an old version of a schedule", async () => await app.ScheduleCalls().DeleteSchedulesAsync(
             new() { Names = { "from-outbox" }, Versions = { Version - 1 } })),
-        ("the schedule set", async () => await ClaimAsync()),
+        ("the schedule set", async () => await ApplySetAsync(new() { Settled = true })),
     ];
 
     private static JobSpec NewJob(string id, string queue = "mail") => new()
@@ -161,11 +161,10 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
     // The requests of an application that declares a schedule and a queue limit in its code.
     private async Task CreateDeclaredScheduleAsync()
     {
-        await ClaimAsync(1, 2, 3);
-        await app.Queues().PutQueueAsync(new() { Name = "declared", Set = Set, Limits = new() { MaxConcurrency = 3 } });
         var declared = NewSchedule("declared", new() { Cron = { "@daily" } });
-        declared.Labels[Sdk.ScheduleRequest.SetLabel] = Set;
-        await app.PutAsync(Namespace, new() { Schedule = declared });
+        var queue = new DeclaredQueue { Name = "declared", Limits = new() { MaxConcurrency = 3 } };
+        await ApplySetAsync(new() { Schedules = { declared, new ScheduleSpec(declared) { Name = "undeclared" } } });
+        await ApplySetAsync(new() { Schedules = { declared }, Queues = { queue } });
     }
 
     private static ScheduleSpec NewSchedule(string name, ScheduleTimes times)
@@ -174,8 +173,8 @@ internal sealed class SampleObjects(Sdk.SchedClient admin, Sdk.SchedClient app)
         return new ScheduleSpec { Name = name, Times = times, Job = NewJob("") };
     }
 
-    private async Task<ClaimScheduleSetResponse> ClaimAsync(params long[] state) => await app.ScheduleCalls()
-        .ClaimScheduleSetAsync(new() { Set = Set, Build = "1", Process = 1, State = { state } });
+    private async Task<ApplyScheduleSetResponse> ApplySetAsync(ApplyScheduleSetRequest request) =>
+        await app.ScheduleCalls().ApplyScheduleSetAsync(new(request) { Set = Set, Build = "1", Process = 1 });
 
     private async Task<SubmitJobResponse> SubmitAsync(JobSpec job) => await _jobs.SubmitJobAsync(new() { Job = job });
 

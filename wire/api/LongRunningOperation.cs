@@ -18,25 +18,28 @@ public static class LongRunningOperation
         CancellationToken cancellationToken = default) =>
         FinishAsync(call, static change => change.IsDone, progress, time, cancellationToken);
 
-    /// <summary>Deletes a queue or a namespace with all its contents.</summary>
-    public static Task FinishAsync(
+    /// <summary>Deletes a queue or a namespace with all its contents, and returns the last response.</summary>
+    public static Task<Deletion> FinishAsync(
         Func<AsyncUnaryCall<Deletion>> call,
         Action<Deletion>? progress = null,
         TimeProvider? time = null,
         CancellationToken cancellationToken = default) =>
         FinishAsync(call, static deletion => deletion.IsDone, progress, time, cancellationToken);
 
-    private static async Task FinishAsync<T>(
+    private static async Task<T> FinishAsync<T>(
         Func<AsyncUnaryCall<T>> call,
         Func<T, bool> isDone,
         Action<T>? progress,
         TimeProvider? time,
         CancellationToken cancellationToken)
     {
-        while (await call() is var change && !isDone(change))
+        T change;
+        while (!isDone(change = await call()))
         {
             progress?.Invoke(change);
             await Task.Delay(Pause, time ?? TimeProvider.System, cancellationToken);
         }
+
+        return change;
     }
 }

@@ -62,11 +62,11 @@ public sealed class EntryWriter
         try
         {
             var isRestricted = command.Restrictions != default;
-            var tag = (byte)CommandLayout.TagOf(command);
-            _buffer.WriteByte(isRestricted ? (byte)(tag | RestrictionsLayout.TagBit) : tag);
+            var layout = CommandLayouts.Of(command);
+            _buffer.WriteByte(isRestricted ? (byte)(layout.Tag | RestrictionsLayout.TagBit) : layout.Tag);
             _buffer.WriteUInt64(proposalId);
             WriteCaller(caller);
-            CommandLayout.Write(_buffer, command);
+            layout.Write(_buffer, command);
             if (isRestricted) { RestrictionsLayout.Write(_buffer, command.Restrictions); }
             Count++;
             return isAdded = true;

@@ -7,5 +7,5 @@ namespace Sched.Wire.Format;
 /// </summary>
 public static class FormatVersion
 {
-    public const int Current = 14;
+    public const int Current = 15;
 }

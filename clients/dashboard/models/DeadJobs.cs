@@ -22,7 +22,7 @@ internal sealed record DeadJobs(long Count, long Counted, IReadOnlyList<ErrorGro
         {
             Namespace = view.SpaceName,
             WithErrors = true,
-            Filter = new V1.JobFilter { States = { V1.JobState.Dead, V1.JobState.Unknown } },
+            Filter = new V1.JobFilter { States = { V1.JobStateSets.FinalFailures } },
         });
         return new DeadJobs(count, page.States.Sum(static state => state.Count),
             ErrorGroup.Join(page.Errors.Where(error => !alerts.Any(alert => Covers(alert, error)))));

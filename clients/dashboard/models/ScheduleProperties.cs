@@ -72,6 +72,11 @@ public static class ScheduleProperties
             yield return ("Runbook", runbook);
         }
 
+        if (schedule.Set is { } set)
+        {
+            yield return ("Set", set);
+        }
+
         if (schedule.Labels is { Count: > 0 } labels)
         {
             yield return ("Labels", string.Join(", ", labels.Select(static label => $"{label.Key}={label.Value}")));

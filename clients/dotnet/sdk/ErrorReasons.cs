@@ -209,4 +209,7 @@ public static class ErrorReasons
 
     /// <summary>The calendar cannot be deleted because schedules use it.</summary>
     public const string CalendarInUse = "CALENDAR_IN_USE";
+
+    /// <summary>A schedule with this name exists outside the schedule set that is being applied.</summary>
+    public const string OwnedByOtherSet = "OWNED_BY_OTHER_SET";
 }

@@ -71,7 +71,7 @@ public sealed partial class SchedClient
                 AllowDuplicateRun = allowDuplicateRun,
                 Ids = { part },
             };
-            var response = await _core.Caller.CallOnceAsync(
+            var response = await _core.Caller.CallAsync(
                 (invoker, options) => new V1Jobs(invoker).RequeueJobsAsync(request, options), cancellationToken);
             return part.Zip(response.Results, Messages.ToChange);
         });
@@ -209,7 +209,7 @@ public sealed partial class SchedClient
             var request = change.Clone();
             request.Namespace = Namespace;
             request.Ids.Add(part);
-            var response = await _core.Caller.CallOnceAsync(
+            var response = await _core.Caller.CallAsync(
                 (invoker, options) => new V1Jobs(invoker).RescheduleJobsAsync(request, options), cancellationToken);
             return part.Zip(response.Results, Messages.ToChange);
         });

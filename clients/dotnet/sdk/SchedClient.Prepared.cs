@@ -222,7 +222,6 @@ public sealed partial class SchedClient
         delete.Namespace = Namespace;
         var response = await _core.Caller.CallAsync(
             (invoker, options) => new V1Schedules(invoker).DeleteSchedulesAsync(delete, options), cancellationToken);
-        var error = Messages.ToSchedule("", response.Results[0]).Error;
-        return error?.Reason == ErrorReasons.ScheduleNotFound ? null : error;
+        return Messages.ToSchedule("", response.Results[0]).Error;
     }
 }

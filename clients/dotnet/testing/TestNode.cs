@@ -14,6 +14,7 @@ using Sched.Engine;
 using Sched.Engine.Applier;
 using Sched.Leader;
 using Sched.Server;
+using Sched.Server.Cluster;
 using Sched.Server.Health;
 using Sched.Server.Http;
 using Sched.Server.Jobs;
@@ -75,7 +76,7 @@ internal sealed class TestNode : IAsyncDisposable
         var clusterId = Guid.NewGuid();
         _status = new NodeStatus(new NodeAlerts(Name, clock, loggers.CreateLogger<NodeAlerts>()), new DiskState(clock));
         _peers = new PeerTable(self.Settings, clock, tls: null) { ClusterId = () => clusterId };
-        _node = NewReplica(self, clusterId, store, silence);
+        _node = NewReplica(self, store, silence);
         _route = new LeaderRoute(_node, _status, _peers, _log);
         var reports = new NodeReportBuilder(self, _node, _status, _peers, _log);
         var transfer = new LeadershipTransfer(self, _status.Alerts, _peers, _log, reports);
@@ -214,30 +215,29 @@ internal sealed class TestNode : IAsyncDisposable
         };
     }
 
-    private Replica NewReplica(LocalNode self, Guid clusterId, MemoryStore store, TimeProvider silence)
+    private Replica NewReplica(LocalNode self, MemoryStore store, TimeProvider silence)
     {
-        var scheduler = new SerialScheduler(isPumpedByPool: true);
-        var random = new Random();
-        var runtime = new LeaderRuntime(
-            _log, _engine, scheduler, _clock, store, () => (ulong)random.NextInt64(),
-            new LeaderOptions
-            {
-                NeedsTokens = self.Settings.NeedsTokens,
-                NewClusterId = () => clusterId,
-                Calendar = new ScheduleCalendar(InstalledZones.Own),
-                NextBulkStep = change => new BulkSearch(_node).NextAsync(change),
-                SessionClock = silence,
-            },
-            _loggers.CreateLogger<LeaderRuntime>());
-        return new Replica(self, _status)
+        var replica = new Replica(self, _status)
         {
-            Scheduler = scheduler,
+            Scheduler = new SerialScheduler(isPumpedByPool: true),
             Host = _engine,
-            Runtime = runtime,
             Readers = store,
 
             // Advancing the test's clock must not interrupt long polls.
             WaitTime = TimeProvider.System,
         };
+        var random = new Random();
+        replica.Runtime = new LeaderRuntime(
+            _log, _engine, replica.Scheduler, _clock, store, () => (ulong)random.NextInt64(),
+            new LeaderOptions
+            {
+                NeedsTokens = self.Settings.NeedsTokens,
+                Bootstrap = new ClusterBootstrap(self, _peers),
+                Calendar = new ScheduleCalendar(InstalledZones.Own),
+                BulkSteps = new BulkSearch(replica),
+                SessionClock = silence,
+            },
+            _loggers.CreateLogger<LeaderRuntime>());
+        return replica;
     }
 }

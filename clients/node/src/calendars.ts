@@ -60,9 +60,14 @@ export class Calendars {
     return calendars.map(infoOf);
   }
 
-  /** Deletes a calendar. Throws `SchedError` with the reason `CALENDAR_IN_USE` while a schedule uses it. */
-  async delete(name: string): Promise<void> {
-    await this.#transport.request("POST", `${pathOf(name)}:delete`, { body: {} });
+  /**
+   * Deletes a calendar, and returns whether it existed. Throws `SchedError` with the reason `CALENDAR_IN_USE` while a
+   * schedule uses it.
+   */
+  async delete(name: string): Promise<boolean> {
+    const path = `${pathOf(name)}:delete`;
+    const { existed = false } = await this.#transport.request<{ existed?: boolean }>("POST", path, { body: {} });
+    return existed;
   }
 }
 

@@ -155,7 +155,7 @@ export class Sched {
     return batch;
   }
 
-  /** Sends any HTTP API request (see docs/reference/http-api.md). It is repeated after a transient failure. */
+  /** Sends any HTTP API request (see docs/reference/http-api.md). Idempotent requests are retried. */
   call<Response = unknown>(method: string, path: string, body?: object): Promise<Response> {
     return this.#transport.request(method, path, { body });
   }

@@ -97,6 +97,10 @@ export class JobDefinition<Payload, Result> {
   /** Declares a schedule, which the client's workers apply when they start. Requires the client option `name`. */
   schedule(name: string, options: ScheduleOptions, payload: Payload): void {
     const { job = {}, ...schedule } = scheduleOptions(options, "options");
+    if (options.manual && options.fixedDelay !== undefined) {
+      throw new TypeError("options.manual and options.fixedDelay are mutually exclusive. Remove one.");
+    }
+
     this.#services.declareSchedule({
       ...schedule,
       name: nonEmptyText(name, "The schedule name"),

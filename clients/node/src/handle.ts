@@ -107,9 +107,8 @@ export class JobHandle<Result = unknown> {
 
   /** Changes the due time of a waiting job, or runs a `DEAD` job again. */
   async reschedule(options: DueOptions = {}): Promise<void> {
-    // If the job ran and failed after a lost response, a retry would run it again.
-    const request = { body: { ids: [this.id], ...dueOptions(options, "options") }, idempotent: false };
-    const { results } = await this.#transport.request<Changed<"changed">>("POST", "/v1/jobs:reschedule", request);
+    const body = { ids: [this.id], ...dueOptions(options, "options") };
+    const { results } = await this.#transport.request<Changed<"changed">>("POST", "/v1/jobs:reschedule", { body });
     this.#state = results[0].changed.state;
   }
 

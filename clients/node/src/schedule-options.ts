@@ -90,7 +90,8 @@ export const scheduleOptions = message({
   phase: time,
   everyDays: message({ days: integer, at: list(text), anchor: text }),
   fixedDelay: duration,
-  manual: flag,
+  // The kinds of schedule exclude each other, even if one is sent as false.
+  manual: (value, path) => flag(value, path) || undefined,
   rrule: list(text),
   at: list(time),
   exclude: list(text),

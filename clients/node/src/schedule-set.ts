@@ -1,35 +1,19 @@
 import { createHash, randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { hasReason, messageOf, SchedError } from "./errors.js";
+import { messageOf } from "./errors.js";
 import type { Logger } from "./logger.js";
 import type { Transport } from "./transport.js";
-import type { WireSchedule, WireScheduleSpec } from "./wire.js";
+import { milliseconds } from "./validation.js";
+import type { WireAppliedSet, WireScheduleSpec } from "./wire.js";
 
-const SET_LABEL = "sched/set";
+// The delay after a failed request. After a response, the cluster sets the delay.
+const ERROR_DELAY_MS = 10_000;
 
-// This note distinguishes the application's own pause from an operator's, which must not be undone.
-const UNDECLARED_NOTE = "The application no longer has this schedule.";
-
-// A claim expires after ten minutes. Claims are more frequent after a change, and while another build owns the set.
-const CLAIM_INTERVAL_MS = 120_000;
-const UNSETTLED_INTERVAL_MS = 10_000;
 const GOODBYE_TIMEOUT_MS = 2_000;
 
-// An older build may still apply its schedules just after this build takes over, so one unchanged pass is not enough.
-const QUIET_PASSES = 3;
-
-// The cluster stores at most this many numbers with a schedule set.
-const MARKS_MAX = 1_000;
-
-interface Claim {
-  is_owner?: boolean;
-  state: string[];
-}
-
 /**
- * Keeps the cluster's schedules in sync with those declared in code. During a deployment, builds with different
- * declarations run at the same time. Each build claims the set, and only the newest running build applies its
- * schedules. A build is identified by its declarations.
+ * Sends the schedules that are declared in code to the cluster, which decides which build's declarations apply. A build
+ * is identified by its declarations.
  */
 export class ScheduleSet {
   readonly #transport: Transport;
@@ -39,162 +23,70 @@ export class ScheduleSet {
   readonly #build: string;
   readonly #process = String(randomInt(2 ** 48 - 1));
   readonly #reported = new Set<string>();
-  #quietPasses = 0;
+  #isSettled = false;
 
   constructor(transport: Transport, logger: Logger, name: string, declared: ReadonlyMap<string, WireScheduleSpec>) {
     this.#transport = transport;
     this.#logger = logger;
     this.#name = name;
-    this.#declared = [...declared.values()]
-      .sort((a, b) => (a.name < b.name ? -1 : 1))
-      .map((schedule) => ({ ...schedule, labels: { ...schedule.labels, [SET_LABEL]: name } }));
-    this.#build = hash(JSON.stringify(this.#declared)).toString("hex", 0, 8);
+    this.#declared = [...declared.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
+    this.#build = createHash("sha256").update(JSON.stringify(this.#declared)).digest("hex").slice(0, 16);
   }
 
-  /** Renews the claim until the signal is aborted, and then releases it. Never throws. */
+  /** Applies the set until the signal is aborted, and then releases it. Never throws. */
   async keep(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
+      let delayMs = ERROR_DELAY_MS;
       try {
-        await this.reconcile(signal);
+        delayMs = await this.apply(signal);
       } catch (error) {
         if (!signal.aborted)
           this.#report("error", `Cannot apply the schedules of '${this.#name}': ${messageOf(error)}`);
       }
 
-      const intervalMs = this.#quietPasses < QUIET_PASSES - 1 ? UNSETTLED_INTERVAL_MS : CLAIM_INTERVAL_MS;
-      await sleep(intervalMs, undefined, { signal }).catch(() => {});
+      await sleep(delayMs, undefined, { signal }).catch(() => {});
     }
 
     await this.release();
   }
 
-  /** Claims the set, and applies the declarations if this build owns it. */
-  async reconcile(signal?: AbortSignal): Promise<void> {
-    const claim = await this.#claim({}, signal);
-    const marks = claim.state.map(BigInt);
-
-    // The build's own mark reveals a newer build that was deployed and rolled back between two claims.
-    const buildMark = markOf("", this.#build);
-    if (!claim.is_owner || !marks.includes(buildMark)) this.#quietPasses = 0;
-    if (!claim.is_owner) {
+  /** Sends the declarations once, and logs the outcomes. Returns the milliseconds until the next request. */
+  async apply(signal?: AbortSignal): Promise<number> {
+    const response = await this.#send({ schedules: this.#declared, settled: this.#isSettled }, signal);
+    this.#isSettled = response.settled ?? false;
+    if (!response.is_owner) {
       this.#report("info", `A newer build of '${this.#name}' is running. Its schedules apply until it stops.`);
-    } else if (this.#quietPasses < QUIET_PASSES) {
-      const { applied, hasChanged } = await this.#apply(marks, signal);
-      const added = [...applied, buildMark].filter((mark) => !marks.includes(mark));
-      const kept = marks.filter((old) => !added.some((mark) => mark >> 32n === old >> 32n));
-      if (added.length > 0) await this.#claim({ state: [...kept, ...added].slice(-MARKS_MAX).map(String) }, signal);
-      this.#quietPasses = hasChanged ? 0 : this.#quietPasses + 1;
     }
-  }
 
-  /** Lets an older build take over if this was the build's last process. Otherwise the claim expires later. */
-  async release(): Promise<void> {
-    await this.#claim({ stopping: true }, AbortSignal.timeout(GOODBYE_TIMEOUT_MS)).catch(() => {});
-  }
-
-  // The marks record the definitions that were applied, and so tell a deleted schedule from a new one.
-  async #apply(marks: bigint[], signal: AbortSignal | undefined) {
-    const existing = await this.#list(signal);
-    const applied: bigint[] = [];
-    let hasChanged = false;
-    for (const schedule of this.#declared) {
-      const [current, mark] = [existing.get(schedule.name), markOf(schedule.name, JSON.stringify(schedule))];
-      existing.delete(schedule.name);
-      if (!current && marks.includes(mark)) {
-        this.#report(
-          "info",
-          `The schedule '${schedule.name}' was deleted, and stays so until its declaration changes.`,
+    for (const { name, outcome, error } of response.schedules ?? []) {
+      if (outcome === "REJECTED") {
+        this.#report("error", `The schedule '${name}' was rejected: ${error?.message}`);
+      } else if (outcome === "STAYS_DELETED") {
+        this.#report("info", `The schedule '${name}' was deleted, and stays so until its declaration changes.`);
+      } else if (outcome === "PAUSED") {
+        this.#logger.warn(
+          `The schedule '${name}' is paused, because '${this.#name}' no longer declares it. ` +
+            `To delete it: schedctl schedule delete ${name}`,
         );
-        continue;
-      }
-
-      try {
-        hasChanged = (await this.#put(schedule, current, signal)) || hasChanged;
-        applied.push(mark);
-      } catch (error) {
-        if (!(error instanceof SchedError) || error.transient) throw error;
-        this.#report("error", `The schedule '${schedule.name}' was rejected: ${error.message}`);
       }
     }
 
-    // Undeclared schedules are paused rather than deleted, because a rollback needs them again.
-    for (const { name, state } of existing.values()) {
-      if (state !== "ACTIVE") continue;
-      const body = { names: [name], note: UNDECLARED_NOTE };
-      await this.#transport.request("POST", "/v1/schedules:pause", { body, signal });
-      this.#logger.warn(
-        `The schedule '${name}' is paused, because '${this.#name}' no longer declares it. ` +
-          `To delete it: schedctl schedule delete ${name}`,
-      );
-      hasChanged = true;
-    }
-
-    return { applied, hasChanged };
+    return milliseconds(response.next_request_delay, "next_request_delay");
   }
 
-  // Returns whether anything changed.
-  async #put(schedule: WireScheduleSpec, current: WireSchedule | undefined, signal: AbortSignal | undefined) {
-    const etag = current?.etag ?? (await this.#etagToAdopt(schedule.name, signal));
-    const { results } = await this.#transport.request<{ results: [{ changed: { unchanged?: boolean } }] }>(
-      "POST",
-      "/v1/schedules",
-      { body: { schedules: [{ ...schedule, etag }] }, signal },
-    );
-    const isResumed = current?.state === "PAUSED" && current.pause_note === UNDECLARED_NOTE;
-    if (isResumed) {
-      await this.#transport.request("POST", "/v1/schedules:resume", { body: { names: [schedule.name] }, signal });
-    }
-
-    return isResumed || !results[0].changed.unchanged;
+  /** Lets an older build take over if this was the build's last process. Otherwise it takes over after a timeout. */
+  async release(): Promise<void> {
+    await this.#send({ stopping: true }, AbortSignal.timeout(GOODBYE_TIMEOUT_MS)).catch(() => {});
   }
 
-  // The application adopts a schedule that is in no set, such as one that was created manually.
-  async #etagToAdopt(name: string, signal: AbortSignal | undefined): Promise<string> {
-    try {
-      const path = `/v1/schedules/${encodeURIComponent(name)}`;
-      const { etag, labels } = await this.#transport.request<WireSchedule>("GET", path, { signal });
-      const owner = labels?.[SET_LABEL] ?? this.#name;
-      if (owner === this.#name) return etag;
-      throw new SchedError({ code: 6, message: `It belongs to '${owner}'. Give the schedule another name.` });
-    } catch (error) {
-      if (hasReason(error, "SCHEDULE_NOT_FOUND", "PERMISSION_DENIED")) return "none";
-      throw error;
-    }
+  #send(fields: object, signal: AbortSignal | undefined): Promise<WireAppliedSet> {
+    const body = { set: this.#name, build: this.#build, process: this.#process, ...fields };
+    return this.#transport.request("POST", "/v1/schedule-sets:apply", { body, signal });
   }
 
-  async #list(signal: AbortSignal | undefined): Promise<Map<string, WireSchedule>> {
-    const schedules = new Map<string, WireSchedule>();
-    const query = new URLSearchParams({ [`labels.${SET_LABEL}`]: this.#name });
-    for (;;) {
-      const page = await this.#transport.request<{ schedules: WireSchedule[]; next_page_token?: string }>(
-        "GET",
-        `/v1/schedules?${query}`,
-        { signal },
-      );
-      for (const schedule of page.schedules) schedules.set(schedule.name, schedule);
-      if (!page.next_page_token) return schedules;
-      query.set("page_token", page.next_page_token);
-    }
-  }
-
-  #claim(fields: object, signal: AbortSignal | undefined): Promise<Claim> {
-    const body = { build: this.#build, process: this.#process, ...fields };
-    const path = `/v1/schedule-sets/${encodeURIComponent(this.#name)}:claim`;
-    return this.#transport.request("POST", path, { body, signal });
-  }
-
-  // Logs a message once, because every pass would repeat it.
+  // Logs a message once, because every response would repeat it.
   #report(level: keyof Logger, message: string): void {
     if (!this.#reported.has(message)) this.#logger[level](message);
     this.#reported.add(message);
   }
-}
-
-// The upper 32 bits hash the name, and the lower 32 bits hash the definition.
-function markOf(name: string, definition: string): bigint {
-  return (BigInt(hash(name).readInt32LE()) << 32n) | BigInt(hash(definition).readUInt32LE());
-}
-
-function hash(text: string): Buffer {
-  return createHash("sha256").update(text).digest();
 }

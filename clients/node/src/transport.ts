@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Endpoint, Endpoints, SILENCE_MS } from "./endpoints.js";
 import { messageOf, SchedError, UNAVAILABLE } from "./errors.js";
 import { parseOr } from "./json.js";
+import { NON_IDEMPOTENT_ROUTES } from "./routes.js";
 import type { WireError } from "./wire.js";
 
 // The time that a healthy node may take to respond. A long poll adds its wait time.
@@ -36,8 +37,8 @@ export interface RequestOptions {
   retryMs?: number;
   /** How long the node may hold a long poll. */
   waitMs?: number;
-  /** False for a request that must not be repeated if it may have taken effect. */
-  idempotent?: boolean;
+  /** Repeats the request after a lost response even if its route is not idempotent. */
+  alwaysRetry?: boolean;
   signal?: AbortSignal | undefined;
 }
 
@@ -72,7 +73,8 @@ export class Transport {
   }
 
   async request<T>(method: string, path: string, options: RequestOptions = {}): Promise<T> {
-    const { retryMs = this.timeoutMs, waitMs = 0, idempotent = true, signal } = options;
+    const { retryMs = this.timeoutMs, waitMs = 0, signal } = options;
+    const idempotent = options.alwaysRetry || isIdempotent(method, path);
     const body = typeof options.body === "object" ? JSON.stringify(options.body) : (options.body as string | undefined);
     const deadline = performance.now() + retryMs;
     for (let failures = 0; ; failures++) {
@@ -190,6 +192,11 @@ async function* parseEvents(response: IncomingMessage): AsyncGenerator<{ event: 
       if (data) yield { event: values("event:")[0] ?? "message", data };
     }
   }
+}
+
+function isIdempotent(method: string, path: string): boolean {
+  const request = `${method.toUpperCase()} ${path.split("?")[0]}`;
+  return !NON_IDEMPOTENT_ROUTES.some((route) => new RegExp(`^${route}$`).test(request));
 }
 
 function mayHaveApplied(error: SchedError): boolean {

@@ -105,12 +105,12 @@ export type WireAck =
 
 export interface WireScheduleSpec {
   name: string;
-  labels?: Record<string, string>;
   [field: string]: unknown;
 }
 
-export interface WireSchedule extends WireScheduleSpec {
-  etag: string;
-  state: "ACTIVE" | "PAUSED" | "COMPLETED";
-  pause_note?: string;
+export interface WireAppliedSet {
+  is_owner?: boolean;
+  settled?: boolean;
+  next_request_delay?: string;
+  schedules?: { name: string; outcome: string; error?: WireError }[];
 }

@@ -17,6 +17,6 @@ it("a calendar moves a schedule, and cannot be deleted while it is in use", asyn
   assert.deepEqual(await sched.calendars.get("c"), { name: "c", ...content, ...use });
   await assert.rejects(sched.calendars.delete("c"), { reason: "CALENDAR_IN_USE" });
   assert.deepEqual((await sched.calendars.list())[1]?.weekend, ["SAT", "SUN"]);
-  await sched.calendars.delete("unused");
+  assert.deepEqual([await sched.calendars.delete("unused"), await sched.calendars.delete("unused")], [true, false]);
   await assert.rejects(sched.calendars.get("unused"), { reason: "CALENDAR_NOT_FOUND" });
 });

@@ -258,13 +258,13 @@ it("every schedule option is stored", async (t) => {
     Object.entries(SCHEDULE).map(([name, value]) => [snakeCase(name), value]),
   );
   for (const name of ["every", "rrule", "at", "exclude"]) expected[name] = [expected[name]] as Json;
-  const labels = { team: "7", "sched/set": "app" };
-  assertStored(await read("schedules/s"), { ...expected, phase: FUTURE, labels, state: "PAUSED" });
+  const labels = { team: "7" };
+  assertStored(await read("schedules/s"), { ...expected, phase: FUTURE, labels, set: "app", state: "PAUSED" });
 });
 
 it("a fixed delay is stored", async (t) => {
   const { sched, read } = await connect({ name: "app" });
-  sched.job("t", {}, () => {}).schedule("s", { fixedDelay: "90s", paused: true });
+  sched.job("t", {}, () => {}).schedule("s", { fixedDelay: "90s", manual: false, paused: true });
 
   work(t, sched);
 
@@ -298,7 +298,7 @@ it("every field of the protocol has an option", async () => {
   assert.deepEqual(missing("JobSpec", OPTIONS, ...perJob), []);
   assert.deepEqual(missing("RetryPolicy", OPTIONS.retry, "delays"), []);
   const testedAlone = ["fixed_delay", "manual", "calendar", "non_business_day"];
-  assert.deepEqual(missing("ScheduleSpec", SCHEDULE, ...testedAlone, "name", "times", "policy"), []);
+  assert.deepEqual(missing("ScheduleSpec", SCHEDULE, ...testedAlone, "name", "times", "policy", "set", "build"), []);
 
   // Only an outbox needs versions.
   assert.deepEqual(missing("UniqueKey", {}, "key", "scope", "on_conflict", "version"), []);

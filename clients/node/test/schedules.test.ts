@@ -19,7 +19,7 @@ async function setUp() {
   const deploy = async (crons: Record<string, string>, set = "app") => {
     const declared = Object.entries(crons).map(([name, cron]) => [name, { name, cron, job: { type: "t" } }] as const);
     const build = new ScheduleSet(transport, SILENT, set, new Map(declared));
-    for (let pass = 0; pass < 4; pass++) await build.reconcile();
+    for (let pass = 0; pass < 4; pass++) await build.apply();
     return build;
   };
   const list = async () =>
@@ -61,7 +61,7 @@ it("an old build changes nothing during a rolling deploy, and takes over after a
 
   // This process of the old build never saw that it had lost the set.
   await current.release();
-  await old.reconcile();
+  await old.apply();
   assert.deepEqual(await list(), ["added @yearly PAUSED", "kept @yearly ACTIVE", "removed @yearly ACTIVE"]);
 });
 
@@ -106,4 +106,10 @@ it("a schedule needs the application's name and a name of its own", async () => 
 
   assert.throws(() => job.schedule("s", { cron: "@daily" }));
   assert.throws(() => sched.job("t").schedule("s", { cron: "@daily" }));
+});
+
+it("a schedule cannot be manual and have a fixed delay", async () => {
+  const { sched } = await connect({ name: "app" });
+
+  assert.throws(() => sched.job("t").schedule("s", { manual: true, fixedDelay: "1m" }), TypeError);
 });

@@ -31,7 +31,7 @@ async def test_the_blocking_client_puts_lists_and_deletes(sched: AsyncSched, nam
         calendars.put(name)
         assert calendars.get(name).weekend == ("SAT", "SUN")
         assert name in [each.name for each in calendars.list()]
-        calendars.delete(name)
+        assert [calendars.delete(name) for _ in range(2)] == [True, False]
         assert name not in [each.name for each in calendars.list()]
 
     await asyncio.to_thread(use)

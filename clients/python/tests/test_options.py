@@ -140,6 +140,8 @@ async def test_the_cases_cover_every_option_and_the_options_cover_the_api(sched:
         "job",
         "times",
         "policy",
+        "set",
+        "build",
     }
 
 

@@ -18,8 +18,8 @@ YEARLY, MONTHLY = "0 0 1 1 *", "0 0 1 * *"
 
 @pytest.fixture(autouse=True)
 def short_intervals(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(schedules, "RETRY_SECONDS", 0.05)
-    monkeypatch.setattr(schedules, "RENEW_SECONDS", 0.05)
+    monkeypatch.setattr(schedules, "parse_seconds", lambda _: 0.05)
+    monkeypatch.setattr(schedules, "TRANSIENT_ERROR_SECONDS", 0.05)
     monkeypatch.setattr(schedules, "RELEASE_SECONDS", 60)
 
 
@@ -37,11 +37,11 @@ class Application:
             for name, cron in crons.items():
                 sched.schedule(f"{self.name}-{name}", "t", cron=cron)
 
-            async def claims() -> int:
-                return sum(each.path.endswith(":claim") and "state" not in each.body for each in proxy.requests)
+            async def requests() -> int:
+                return sum(each.path.endswith(":apply") for each in proxy.requests)
 
             async with sched.worker():
-                await eventually(claims, lambda count: count > passes)
+                await eventually(requests, lambda count: count > passes)
                 yield
 
     async def deploy(self, **crons: str) -> dict[str, tuple[str, str]]:
@@ -90,14 +90,13 @@ async def test_the_newest_build_wins_and_a_rollback_restores_the_old_schedules(a
         await eventually(app.read, lambda now: now == old | {"c": (YEARLY, "PAUSED")})
 
 
-async def test_a_rollback_between_two_claims_restores_the_old_schedules(app: Application, sched: AsyncSched) -> None:
-    async with app.build(schedules.QUIET_PASSES + 2, a=YEARLY):
-        # What a newer build leaves behind, without this build ever losing a claim.
-        change = {"name": f"{app.name}-a", "cron": MONTHLY, "update_mask": "times.cron"}
-        await sched.call("POST", "/v1/schedules", {"schedules": [change]})
+async def test_a_rollback_between_two_requests_restores_the_old_schedules(app: Application, sched: AsyncSched) -> None:
+    async with app.build(5, a=YEARLY):
+        newer = {"set": app.name, "build": "newer", "process": "1"}
+        schedule = {"name": f"{app.name}-a", "cron": MONTHLY, "job": {"type": "t"}}
+        await sched.call("POST", "/v1/schedule-sets:apply", newer | {"schedules": [schedule]})
         assert await app.read() == {"a": (MONTHLY, "ACTIVE")}
-        goodbye = {"build": "newer", "stopping": True, "state": ["1"]}
-        await sched.call("POST", f"/v1/schedule-sets/{app.name}:claim", goodbye)
+        await sched.call("POST", "/v1/schedule-sets:apply", newer | {"stopping": True})
         await eventually(app.read, lambda now: now == {"a": (YEARLY, "ACTIVE")})
 
 
@@ -110,22 +109,16 @@ async def test_an_operators_pause_and_deletion_last(app: Application) -> None:
     assert await app.deploy(a=MONTHLY, b=MONTHLY) == {"a": (MONTHLY, "PAUSED"), "b": (MONTHLY, "ACTIVE")}
 
 
-async def test_a_deletion_lasts_even_if_the_applied_definitions_were_not_saved(
-    app: Application, sched: AsyncSched
+async def test_only_a_schedule_without_an_owner_is_adopted(
+    app: Application, sched: AsyncSched, caplog: pytest.LogCaptureFixture
 ) -> None:
-    schedule = {"name": f"{app.name}-a", "cron": YEARLY, "job": {"type": "t"}, "labels": {"sched/set": app.name}}
-    await sched.call("POST", "/v1/schedules", {"schedules": [schedule]})
-    await app.operate("delete", "a")
-
-    assert await app.deploy(a=YEARLY) == {}
-
-
-async def test_only_a_schedule_without_an_owner_is_adopted(app: Application, sched: AsyncSched) -> None:
-    for name, labels in (("a", {}), ("b", {"sched/set": "other"})):
-        schedule = {"name": f"{app.name}-{name}", "cron": YEARLY, "job": {"type": "t"}, "labels": labels}
+    for name, owner in (("a", ""), ("b", "other")):
+        schedule = {"name": f"{app.name}-{name}", "cron": YEARLY, "job": {"type": "t"}, "set": owner}
         await sched.call("POST", "/v1/schedules", {"schedules": [schedule]})
 
     assert await app.deploy(bad="no cron", a=MONTHLY, b=MONTHLY) == {"a": (MONTHLY, "ACTIVE"), "b": (YEARLY, "ACTIVE")}
+    errors = [record.getMessage() for record in caplog.records if record.levelname == "ERROR"]
+    assert [sum(f"'{app.name}-{name}'" in error for error in errors) for name in ("a", "b", "bad")] == [0, 1, 1]
 
 
 async def test_every_schedule_option_is_stored(url: str, name: str) -> None:
@@ -164,13 +157,13 @@ async def test_every_schedule_option_is_stored(url: str, name: str) -> None:
         await eventually(lambda: sched.call("GET", f"/v1/schedules?contains={name}"), lambda page: page["schedules"])
 
     stored = await sched.call("GET", f"/v1/schedules/{name}")
-    assert {option: stored[option] for option in options} == options | {"labels": {"team": "shop", "sched/set": name}}
-    assert stored["state"] == "PAUSED"
+    assert {option: stored[option] for option in options} == options
+    assert (stored["state"], stored["set"]) == ("PAUSED", name)
 
 
 async def test_a_fixed_delay_is_stored(url: str, name: str) -> None:
     sched = AsyncSched(url, name=name)
-    sched.schedule(name, "t", fixed_delay=timedelta(seconds=90), paused=True)
+    sched.schedule(name, "t", fixed_delay=timedelta(seconds=90), manual=False, paused=True)
     async with sched.worker():
         await eventually(lambda: sched.call("GET", f"/v1/schedules?contains={name}"), lambda page: page["schedules"])
 
@@ -202,6 +195,7 @@ def test_an_invalid_declaration_is_rejected() -> None:
         (ValueError, lambda: Sched().schedule("s", "t", cron=YEARLY)),
         (ValueError, lambda: sched.schedule("taken", "t", cron=YEARLY)),
         (ValueError, lambda: sched.schedule("s", "t")),
+        (ValueError, lambda: sched.schedule("s", "t", fixed_delay="1m", manual=True)),
         (TypeError, lambda: sched.schedule("s", "t", cron=YEARLY, timezone="UTC")),  # type: ignore[call-arg]
     ]
     for error, declare in rejections:

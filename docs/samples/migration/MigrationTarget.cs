@@ -150,7 +150,7 @@ internal sealed partial class MigrationTarget(SchedClient client, string source,
     private async Task<ScheduleInfo> GetDeclaredAsync(string name, CancellationToken cancellationToken)
     {
         var existing = await client.Schedules.GetAsync(name, cancellationToken);
-        return existing.Request.Labels?.GetValueOrDefault(ScheduleRequest.SetLabel) == OwnSet
+        return existing.Request.Set == OwnSet
             ? existing
             : throw new NotSupportedException($"A different schedule is named '{name}'. Delete one of the two.");
     }

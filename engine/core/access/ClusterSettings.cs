@@ -13,6 +13,11 @@ public sealed record PutSetting(string Name, ReadOnlyMemory<byte> Value) : Comma
 
     /// <summary>Identifies a setting's value. An absent setting has an empty value.</summary>
     public static ulong HashOf(ReadOnlyMemory<byte> value) => ContentHash.Hash(value.Span);
+
+    internal override Result Apply(JobEngine engine) => engine.ClusterSettings.Put(this);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.ChangeSetting, "", [Name]);
 }
 
 /// <summary>The cluster settings stored by <see cref="PutSetting"/>.</summary>

@@ -24,10 +24,21 @@ public sealed record CreateToken(string Name, ReadOnlyMemory<byte> Hash, ReadOnl
 {
     /// <summary>See <see cref="Token.OpenedBy"/>.</summary>
     public long? OpenedBy { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.TokenTable.Create(this);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(OpenedBy is null ? AuditAction.CreateToken : AuditAction.LogIn, "", [Name]);
 }
 
 /// <summary>
 /// Revokes the token with the given name and number, or all tokens with that name if the number is 0. Also revokes the
 /// logins created with those tokens.
 /// </summary>
-public sealed record RevokeTokens(string Name, long Number) : Command;
+public sealed record RevokeTokens(string Name, long Number) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.TokenTable.Revoke(this);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.RevokeTokens, "", [Number == 0 ? Name : $"{Name} ({Number})"]);
+}

@@ -41,7 +41,15 @@ public sealed record ChangeAlerts(Alert[] Firing, AlertKey[] Resolved) : Command
 {
     /// <summary>The notifications for this change.</summary>
     public NewNotification[] Notifications { get; init; } = [];
+
+    internal override Result Apply(JobEngine engine) => engine.Change(this);
 }
 
 /// <summary>Silences an alert until it resolves, or removes the silence.</summary>
-public sealed record SilenceAlert(AlertKey Key, bool IsSilenced) : Command;
+public sealed record SilenceAlert(AlertKey Key, bool IsSilenced) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.AlertTable.Silence(this);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.SilenceAlert, Key.Namespace, [Key.Name, Key.Object]);
+}

@@ -13,7 +13,10 @@ public readonly record struct NewNotification(string Target, ReadOnlyMemory<byte
 public sealed record Notification(long Number, string Target, long AtMs, ReadOnlyMemory<byte> Body);
 
 /// <summary>Removes delivered or expired notifications.</summary>
-public sealed record AckNotifications(long[] Numbers) : Command;
+public sealed record AckNotifications(long[] Numbers) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.NotificationTable.Ack(this);
+}
 
 /// <summary>Pending notifications.</summary>
 internal sealed class NotificationTable : ISnapshotPart

@@ -17,7 +17,8 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
     /// Captures the current values of the settings that a command is about to change, to be passed to
     /// <see cref="Record"/> afterwards.
     /// </summary>
-    public AuditSetting[]? CaptureSettings(Command command) => settings.Capture(command);
+    public AuditSetting[]? CaptureSettings(Command command) =>
+        command.CaptureSettings(settings) is { } all ? [.. all.Where(static each => each.Value.Length > 0)] : null;
 
     /// <summary>Records what a command changed, if the command is audited.</summary>
     public void Record(Command command, Result result, AuditSetting[]? before)
@@ -25,16 +26,17 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
         _changes.RemoveBefore(entry.SteadyMs - Limits.AuditKeptMs);
         _logins.RemoveBefore(entry.SteadyMs - Limits.AuditKeptMs);
         var isApplied = result.Code is ResultCode.Done or ResultCode.LimitOverridden;
-        if (!isApplied || IsLeaderCommand || Describe(command, result, before) is not { } row)
+        if (!isApplied || IsLeaderCommand || command.Describe(result, before) is not { } row)
         {
             return;
         }
 
-        var after = settings.Capture(command);
+        var after = CaptureSettings(command);
         AuditSetting[] old = [.. (before ?? []).Except(after ?? [])];
         AuditSetting[] now = [.. (after ?? []).Except(before ?? [])];
-        var hasChanged = (before is null && after is not null) || old.Length > 0 || now.Length > 0;
-        if (row.Jobs > 0 || hasChanged || HasNoSettings(command))
+
+        // Without earlier settings, the command either has none or has created its target.
+        if (before is null || old.Length > 0 || now.Length > 0)
         {
             Add(row with
             {
@@ -66,85 +68,13 @@ internal sealed class AuditLog(ApplyContext entry, RunTable runs, AuditSettings 
         _logins.SerializeFields(ref fields);
     }
 
-    /// <summary>Returns null for a command that is not audited.</summary>
-    internal static AuditRow? Describe(Command command, Result result, AuditSetting[]? before) => command switch
-    {
-        PutNamespace put => new AuditRow(
-            before is null ? AuditAction.CreateNamespace : AuditAction.ChangeNamespace, put.Name, []),
-        PutQueue put => new AuditRow(
-            before is null ? AuditAction.CreateQueue : AuditAction.ChangeQueue, put.Namespace, [put.Name]),
-        PauseQueue pause => new AuditRow(
-            pause.IsPaused ? AuditAction.PauseQueue : AuditAction.ResumeQueue, pause.Namespace, [pause.Name]),
-        CreateToken create => new AuditRow(
-            create.OpenedBy is null ? AuditAction.CreateToken : AuditAction.LogIn, "", [create.Name]),
-        PutSetting put => new AuditRow(AuditAction.ChangeSetting, "", [put.Name]),
-        RevokeTokens revoke => new AuditRow(
-            AuditAction.RevokeTokens, "", [revoke.Number == 0 ? revoke.Name : $"{revoke.Name} ({revoke.Number})"]),
-        DeleteQueue delete => new AuditRow(AuditAction.DeleteQueue, delete.Namespace, [delete.Name]),
-        DeleteNamespace delete => new AuditRow(AuditAction.DeleteNamespace, delete.Name, []),
-        SilenceAlert silence => new AuditRow(
-            AuditAction.SilenceAlert, silence.Key.Namespace, [silence.Key.Name, silence.Key.Object]),
-        CancelJobs { IsByOwner: true } or RescheduleJobs { IsByOwner: true } or CancelByKey { Owner: not 0 } => null,
-        CancelByKey cancel => new AuditRow(AuditAction.CancelJobs, cancel.Namespace, [$"unique-key={Utf8(cancel.Key)}"])
-        {
-            Jobs = result.Items.Length,
-        },
-        CancelJobs cancel => DescribeJobs(AuditAction.CancelJobs, cancel.Namespace, cancel.Jobs, result),
-        RequeueJobs requeue => DescribeJobs(AuditAction.RequeueJobs, requeue.Namespace, requeue.Jobs, result),
-        RescheduleJobs change => DescribeJobs(AuditAction.RescheduleJobs, change.Namespace, change.Jobs, result),
-        MoveJobs move => DescribeJobs(AuditAction.MoveJobs, move.Namespace, move.Jobs, result) with
-        {
-            After = [new AuditSetting("to", move.Queue)],
-        },
-        DeleteJobs delete => DescribeJobs(AuditAction.DeleteJobs, delete.Namespace, delete.Jobs, result),
-        StartBulkOperation start => new AuditRow(AuditAction.StartBulkOperation, start.Namespace, [start.Id]),
-        CloseBatch { Cancel: { } cancel } =>
-            new AuditRow(AuditAction.StartBulkOperation, cancel.Namespace, [cancel.Id]),
-        AcceptBatch accept => new AuditRow(AuditAction.AcceptBatch, accept.Namespace, [accept.Name]),
-        StopBulkOperation stop => new AuditRow(AuditAction.StopBulkOperation, stop.Namespace, [stop.Id]),
-        PutCalendar put => new AuditRow(AuditAction.PutCalendar, put.Namespace, [put.Name]),
-        DeleteCalendar delete => new AuditRow(AuditAction.DeleteCalendar, delete.Namespace, [delete.Name]),
-        InstallTimeZoneData install => new AuditRow(AuditAction.InstallTimeZoneData, "", [install.Version]),
-        StepTime or RewindTime => new AuditRow(AuditAction.CorrectTime, "", []),
-        ResumeCluster => new AuditRow(AuditAction.ResumeCluster, "", []),
-        RecordAuditEvent audit => new AuditRow(audit.Action, "", [audit.Name]),
-
-        SubmitJobs { Jobs: [{ Schedule.IsEmpty: false } run] } submit =>
-            DescribeJobs(AuditAction.TriggerSchedule, submit.Namespace, [new JobRef(run.Id)], result) with
-            {
-                After = run.ContentHash == ContentHash.OfTrigger(null) ? [] : [new("payload", "overridden")],
-            },
-
-        // Schedule changes are recorded in the ChangeLog instead.
-        PutSchedules or ChangeSchedules => null,
-
-        // Routine application and worker traffic is not audited.
-        SubmitJobs or SubmitBlock or OpenBatch or CloseBatch or ClaimScheduleSet or OpenSession or AckRuns
-            or ReleaseRuns =>
-            null,
-
-        // Only the leader proposes these.
-        Genesis or NewTerm or AdvanceTime or GrantLeases or ExpireSession or PlanOccurrences or BulkStep
-            or ChangeAlerts or AckNotifications => null,
-
-        _ => throw new ArgumentOutOfRangeException(
-            nameof(command), command, "The command is not classified for auditing."),
-    };
-
-    private static AuditRow DescribeJobs(AuditAction action, string space, JobRef[] jobs, Result result)
+    /// <summary>Describes a change to the listed jobs; null if none of them changed.</summary>
+    public static AuditRow? DescribeJobs(AuditAction action, string space, JobRef[] jobs, Result result)
     {
         int[] changed = [.. Enumerable.Range(0, jobs.Length).Where(i => result.Items[i].Code == ResultCode.Done)];
-        return new AuditRow(action, space, [.. changed.Take(IdsMax).Select(i => Utf8(jobs[i].Id))])
-        {
-            Jobs = changed.Length,
-        };
+        string[] ids = [.. changed.Take(IdsMax).Select(i => Encoding.UTF8.GetString(jobs[i].Id.Span))];
+        return changed.Length == 0 ? null : new AuditRow(action, space, ids) { Jobs = changed.Length };
     }
-
-    private static string Utf8(ReadOnlyMemory<byte> id) => Encoding.UTF8.GetString(id.Span);
-
-    private static bool HasNoSettings(Command command) =>
-        command is RecordAuditEvent or CreateToken or RevokeTokens or PutSetting or DeleteQueue or DeleteNamespace
-            or SilenceAlert or AcceptBatch or CloseBatch { Cancel: not null } or PutCalendar or DeleteCalendar;
 
     private bool IsLeaderCommand => entry.Caller == EntryHeader.LeaderName;
 

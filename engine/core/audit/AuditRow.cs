@@ -84,4 +84,10 @@ public enum AuditAction : byte
 }
 
 /// <summary>Records an audit event for a change outside the engine, such as a membership change.</summary>
-public sealed record RecordAuditEvent(AuditAction Action, string Name) : Command;
+public sealed record RecordAuditEvent(AuditAction Action, string Name) : Command
+{
+    internal override Result Apply(JobEngine engine) =>
+        Result.Of(CommandBounds.IsValid(this) ? ResultCode.Done : ResultCode.OutOfBounds);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) => new(Action, "", [Name]);
+}

@@ -14,24 +14,14 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
         (LimitKinds.KeyConcurrency, "max_concurrency_per_key"), (LimitKinds.KeyRate, "key_rate"),
     ];
 
-    /// <summary>Returns null if the command changes no settings or its target does not exist.</summary>
-    public AuditSetting[]? Capture(Command command) =>
-        CaptureAll(command) is { } all ? [.. all.Where(static setting => setting.Value.Length > 0)] : null;
+    public AuditSetting[] CaptureTimeZoneData() =>
+        [new("version", zones.File.Version), new("installation", Text(zones.File.Number))];
 
-    private AuditSetting[]? CaptureAll(Command command) => command switch
-    {
-        PutNamespace put => CaptureNamespace(put.Name),
-        PutQueue put => CaptureQueue(put.Namespace, put.Name),
-        PauseQueue pause => CaptureQueue(pause.Namespace, pause.Name),
-        StartBulkOperation start => CaptureBulk(start.Namespace, start.Id),
-        StopBulkOperation stop => CaptureBulk(stop.Namespace, stop.Id),
-        InstallTimeZoneData => [new("version", zones.File.Version), new("installation", Text(zones.File.Number))],
-        StepTime or RewindTime => [new("corrected_by", Duration(entry.SteppedMs))],
-        ResumeCluster => [new("held_leases", Text(entry.IsPaused))],
-        _ => null,
-    };
+    public AuditSetting[] CaptureTimeCorrection() => [new("corrected_by", Duration(entry.SteppedMs))];
 
-    private AuditSetting[]? CaptureNamespace(string name) => !queues.TryFindNamespace(name, out var space) ? null :
+    public AuditSetting[] CaptureClusterPause() => [new("held_leases", Text(entry.IsPaused))];
+
+    public AuditSetting[]? CaptureNamespace(string name) => !queues.TryFindNamespace(name, out var space) ? null :
     [
         new("create_queues", Text(space.CreateQueues)),
         new("min_schedule_interval", Duration(space.ScheduleIntervalMs)),
@@ -42,7 +32,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
         new("max_submits", UnlessDefault(NamespaceLimits.Default.SubmitsPerSecond, space.Quotas.SubmitsPerSecond)),
     ];
 
-    private AuditSetting[]? CaptureQueue(string spaceName, string name)
+    public AuditSetting[]? CaptureQueue(string spaceName, string name)
     {
         if (!queues.TryFindNamespace(spaceName, out var space) || !space.Queues.TryGetValue(name, out var number))
         {
@@ -73,7 +63,7 @@ internal sealed class AuditSettings(ApplyContext entry, QueueTable queues, ZoneT
         ];
     }
 
-    private AuditSetting[]? CaptureBulk(string space, string id) => bulk.Find(space, id) is not { } operation ? null :
+    public AuditSetting[]? CaptureBulk(string space, string id) => bulk.Find(space, id) is not { } operation ? null :
     [
         new("change", EnumName(operation.Command.Change.Kind)),
         new("to", operation.Command.Change.Queue),

@@ -19,6 +19,8 @@ public sealed record OpenBatch(string Namespace, NewJob Batch) : Command
 
     /// <summary>Whether a follow-up of the batch, or of its run, is a command job.</summary>
     public bool HasCommand { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.BatchHandler.Open(this);
 }
 
 /// <summary>Closes a batch, so that it completes when its last job finishes.</summary>
@@ -28,6 +30,12 @@ public sealed record CloseBatch(string Namespace, string Name) : Command
     /// If set, also cancels the batch: its follow-ups are dropped, and this bulk operation cancels its jobs.
     /// </summary>
     public StartBulkOperation? Cancel { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.BatchHandler.Close(this);
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => Cancel?.ExpandLeaseBlocks(leases);
+
+    internal override AuditRow? Describe(Result result, AuditSetting[]? before) => Cancel?.Describe(result, before);
 }
 
 /// <summary>
@@ -36,4 +44,10 @@ public sealed record CloseBatch(string Namespace, string Name) : Command
 /// if the batch is open or cancelled, has unfinished jobs, or belongs to a schedule run whose own job has not
 /// succeeded.
 /// </summary>
-public sealed record AcceptBatch(string Namespace, string Name) : Command;
+public sealed record AcceptBatch(string Namespace, string Name) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.BatchHandler.Accept(this);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.AcceptBatch, Namespace, [Name]);
+}

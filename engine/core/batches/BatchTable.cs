@@ -111,7 +111,7 @@ internal sealed partial class BatchTable : IDisposable
             batch.HasSuccess = !Members.RangeOf(seq).IsFollowUp;
         }
 
-        if (state is RunState.Dead or RunState.Unknown)
+        if (state.IsFinalFailure())
         {
             Members.MarkDead(seq);
             batch.Blocking += isBlocking ? 1 : 0;
@@ -248,7 +248,7 @@ internal sealed partial class BatchTable : IDisposable
         batch.Stage = BatchStage.Done;
 
         // For a schedule run, the batch-end follow-up is the schedule's on_dead job, so it only runs on failure.
-        if (!batch.Run.Exists || batch.RunOutcome is RunState.Dead or RunState.Unknown)
+        if (!batch.Run.Exists || batch.RunOutcome.IsFinalFailure())
         {
             MarkPending(batch, FollowUpKind.OnBatchEnd);
         }

@@ -28,6 +28,15 @@ public sealed record StartBulkOperation(
     {
         Total = batch.Live,
     };
+
+    internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Start(this);
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureBulk(Namespace, Id);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.StartBulkOperation, Namespace, [Id]);
 }
 
 /// <summary>Applies a bulk operation to the next chunk of runs that the leader found.</summary>
@@ -35,10 +44,27 @@ public sealed record StartBulkOperation(
 /// <param name="Step">The step number, starting at 1. Makes the step idempotent.</param>
 /// <param name="Runs">The runs to change; at most <see cref="Limits.RunsPerBulkStep"/>.</param>
 /// <param name="Cursor">The search cursor; empty when the search is complete. Opaque to the engine.</param>
-public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemory<byte> Cursor) : Command;
+public sealed record BulkStep(long Change, long Step, long[] Runs, ReadOnlyMemory<byte> Cursor) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Step(this);
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+
+    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+
+    internal override void PrefetchUniqueKeys(RunLookup lookup) => Array.ForEach(Runs, lookup.WantUniqueKey);
+}
 
 /// <summary>Stops a bulk operation. Changes already made are not rolled back.</summary>
-public sealed record StopBulkOperation(string Namespace, string Id) : Command;
+public sealed record StopBulkOperation(string Namespace, string Id) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.BulkOperationHandler.Stop(this);
+
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureBulk(Namespace, Id);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.StopBulkOperation, Namespace, [Id]);
+}
 
 /// <summary>What a bulk operation does to each job.</summary>
 /// <param name="Kind">The kind of action.</param>

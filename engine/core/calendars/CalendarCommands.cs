@@ -11,10 +11,21 @@ public sealed record PutCalendar(string Namespace, string Name, ReadOnlyMemory<b
 
     /// <summary>The expected <see cref="CalendarView.Revision"/>: 0 for any, and -1 for a new calendar.</summary>
     public long Revision { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.CalendarHandler.Put(this);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.PutCalendar, Namespace, [Name]);
 }
 
 /// <summary>Deletes a calendar that no schedule uses.</summary>
-public sealed record DeleteCalendar(string Namespace, string Name) : Command;
+public sealed record DeleteCalendar(string Namespace, string Name) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.CalendarHandler.Delete(this);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.DeleteCalendar, Namespace, [Name]);
+}
 
 /// <summary>The part of a <see cref="ScheduleStep"/> that concerns the schedule's calendar.</summary>
 /// <param name="Revision">The <see cref="CalendarView.Revision"/> that the step was computed from.</param>

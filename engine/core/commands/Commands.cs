@@ -1,14 +1,5 @@
 namespace Sched.Engine;
 
-/// <summary>
-/// A command in a log entry. It is decoded once, is immutable, and points into the entry's buffer. All times are in ms
-/// since the cluster epoch.
-/// </summary>
-public abstract record Command
-{
-    public Restrictions Restrictions { get; init; }
-}
-
 /// <summary>The header of a log entry.</summary>
 /// <param name="Index">The entry's position in the log.</param>
 /// <param name="Term">The term of the leader that proposed the entry.</param>
@@ -33,10 +24,17 @@ public sealed record Genesis(long EpochUnixMs, HashKey HashKey, Guid ClusterId, 
 {
     /// <summary>See <see cref="JobEngine.NeedsTokens"/>.</summary>
     public bool NeedsTokens { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.Bootstrap(this);
 }
 
 /// <summary>The first command of each leader. It records the term's start time.</summary>
-public sealed record NewTerm : Command;
+public sealed record NewTerm : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.BeginTerm();
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+}
 
 /// <summary>Creates a namespace or changes its settings.</summary>
 /// <param name="Name">1 to 128 characters.</param>
@@ -47,6 +45,13 @@ public sealed record PutNamespace(string Name, bool? CreateQueues) : Command
     public long ScheduleIntervalMs { get; init; }
 
     public NamespaceLimits Limits { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.QueueCommands.Put(this);
+
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureNamespace(Name);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(before is null ? AuditAction.CreateNamespace : AuditAction.ChangeNamespace, Name, []);
 }
 
 /// <summary>Creates a queue or replaces its policy. The policy also applies to runs already in the queue.</summary>
@@ -70,10 +75,25 @@ public sealed record PutQueue(string Namespace, string Name, RunPolicy Defaults)
 
     /// <summary>Whether an operator's command also removes the declared limits. Otherwise omitted ones stay.</summary>
     public bool ResetsDeclared { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.QueueCommands.Put(this);
+
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureQueue(Namespace, Name);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(before is null ? AuditAction.CreateQueue : AuditAction.ChangeQueue, Namespace, [Name]);
 }
 
 /// <summary>Deletes a queue, which must have no live jobs, schedules or workers.</summary>
-public sealed record DeleteQueue(string Namespace, string Name) : Command;
+public sealed record DeleteQueue(string Namespace, string Name) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.QueueCommands.Delete(this);
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.DeleteQueue, Namespace, [Name]);
+}
 
 /// <summary>
 /// Deletes a namespace and its queues, which must all be unused. The same command revokes access to the namespace, so
@@ -91,6 +111,22 @@ public sealed record DeleteNamespace(string Name) : Command
 
     /// <summary>Also removes unfinished batches. Their follow-ups are dropped.</summary>
     public bool EndsBatches { get; init; }
+
+    internal override Result Apply(JobEngine engine)
+    {
+        var result = engine.QueueCommands.Delete(this);
+        if (result.Code == ResultCode.Done)
+        {
+            engine.CalendarHandler.RemoveAll(Name);
+        }
+
+        return result;
+    }
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.DeleteNamespace, Name, []);
 }
 
 /// <summary>Pauses or resumes a queue. A paused queue accepts jobs but does not lease them.</summary>
@@ -98,77 +134,34 @@ public sealed record PauseQueue(string Namespace, string Name, bool IsPaused) : 
 {
     /// <summary>A human-readable reason for the pause. Empty keeps the existing note.</summary>
     public string Note { get; init; } = "";
+
+    internal override Result Apply(JobEngine engine) => engine.QueueCommands.Pause(this);
+
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureQueue(Namespace, Name);
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(IsPaused ? AuditAction.PauseQueue : AuditAction.ResumeQueue, Namespace, [Name]);
 }
-
-/// <summary>Submits jobs to one namespace. <see cref="NewJob.Queue"/> is an index into <see cref="Queues"/>.</summary>
-public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs) : Command;
-
-/// <summary>
-/// Submits a block of similar jobs. The results are the same as for the command that <see cref="Split"/> returns, but
-/// this command is cheaper if all jobs are accepted.
-/// </summary>
-public sealed record SubmitBlock(string Namespace, string Queue, JobBlock Jobs) : Command
-{
-    /// <summary>Converts the block to a command that lists each job individually.</summary>
-    public SubmitJobs Split() => new(Namespace, [Queue], [.. Enumerable.Range(0, Jobs.Count).Select(Jobs.JobAt)])
-    {
-        Restrictions = Restrictions,
-    };
-}
-
-/// <summary>
-/// Cancels jobs. A running handler is asked to stop, but may still complete successfully. With <c>Force</c>, its lease
-/// is revoked instead.
-/// </summary>
-public sealed record CancelJobs(string Namespace, JobRef[] Jobs, bool Force) : Command
-{
-    /// <summary>
-    /// Whether the caller submitted these jobs itself. Such cancellations are routine and are not audited.
-    /// </summary>
-    public bool IsByOwner { get; init; }
-}
-
-/// <summary>
-/// Cancels the waiting job of a unique key and asks its running jobs to stop. The result has one item for each of these
-/// jobs, newest first.
-/// </summary>
-public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : Command
-{
-    /// <summary>See <see cref="UniqueRule.Version"/>.</summary>
-    public long Version { get; init; }
-
-    /// <summary>See <see cref="UniqueRule.Owner"/>.</summary>
-    public long Owner { get; init; }
-}
-
-/// <summary>
-/// Requeues dead jobs with their attempts reset. A job whose outcome is unknown because its worker was lost may have
-/// run already, so it is requeued only if the caller allows a duplicate run.
-/// </summary>
-public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDuplicateRun) : Command;
-
-/// <summary>
-/// Changes the due time of jobs, given as an absolute time or a delay. Operators can also requeue dead jobs.
-/// </summary>
-public sealed record RescheduleJobs(
-    string Namespace, JobRef[] Jobs, long DueMs, bool DueIsDelay, bool AllowDuplicateRun)
-    : Command
-{
-    /// <summary>See <see cref="CancelJobs.IsByOwner"/>.</summary>
-    public bool IsByOwner { get; init; }
-}
-
-/// <summary>Moves waiting jobs to another queue of their namespace.</summary>
-public sealed record MoveJobs(string Namespace, JobRef[] Jobs, string Queue) : Command;
-
-/// <summary>Deletes waiting and dead jobs. Their payload, errors and output are no longer visible.</summary>
-public sealed record DeleteJobs(string Namespace, JobRef[] Jobs) : Command;
 
 /// <summary>Advances the timing wheel to <see cref="ToMs"/>, or as far as the log entry's work budget allows.</summary>
-public sealed record AdvanceTime(long ToMs) : Command;
+public sealed record AdvanceTime(long ToMs) : Command
+{
+    internal override Result Apply(JobEngine engine) => engine.TimeAdvanceHandler.Advance(this);
+}
 
 /// <summary>Steps cluster time forward because it was behind. Leases keep their remaining time.</summary>
-public sealed record StepTime(long ToMs) : Command;
+public sealed record StepTime(long ToMs) : Command
+{
+    internal override bool IsRejectedWhilePaused => true;
+
+    internal override Result Apply(JobEngine engine) => engine.TimeAdvanceHandler.Step(this);
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeCorrection();
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) => new(AuditAction.CorrectTime, "", []);
+}
 
 /// <summary>
 /// Rewinds a clock that was ahead. Absolute due times are unchanged; leases, retry delays and retention keep their
@@ -179,72 +172,30 @@ public sealed record StepTime(long ToMs) : Command;
 /// The number of previous rewinds. The command is rejected if this does not match the cluster's count, so that a
 /// duplicate cannot rewind the clock twice.
 /// </param>
-public sealed record RewindTime(long ByMs, int Number) : Command;
+public sealed record RewindTime(long ByMs, int Number) : Command
+{
+    internal override bool IsRejectedWhilePaused => true;
+
+    internal override Result Apply(JobEngine engine) => engine.TimeAdvanceHandler.Rewind(this);
+
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
+
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeCorrection();
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) => new(AuditAction.CorrectTime, "", []);
+}
 
 /// <summary>Resumes a cluster that was restored from a backup. Its time continues from <see cref="ToMs"/>.</summary>
-public sealed record ResumeCluster(long ToMs) : Command;
-
-/// <summary>Opens a worker session. The leader generates a random ID.</summary>
-public sealed record OpenSession(SessionId Id, string Namespace, string[] Queues, long TtlMs, string WorkerName)
-    : Command
+public sealed record ResumeCluster(long ToMs) : Command
 {
-    /// <summary>The worker's application version, for display.</summary>
-    public string WorkerVersion { get; init; } = "";
+    internal override Result Apply(JobEngine engine) => engine.Resume(this);
 
-    /// <summary>Strict queue order: a queue is served only when all earlier queues are empty.</summary>
-    public bool IsInOrder { get; init; }
-}
+    internal override void ExpandLeaseBlocks(LeaseTable leases) => leases.ExpandAll();
 
-/// <summary>Expires a session and releases its runs.</summary>
-/// <param name="Session">The session's number.</param>
-/// <param name="Started">
-/// Fencing tokens of runs whose handlers have started, in ascending order. These runs use up an attempt.
-/// </param>
-public sealed record ExpireSession(uint Session, FencingToken[] Started) : Command
-{
-    /// <summary>
-    /// True if the leader does not know which handlers started, because the worker has not contacted it. Every run then
-    /// uses up an attempt.
-    /// </summary>
-    public bool IsStartUnknown { get; init; }
-}
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureClusterPause();
 
-/// <summary>
-/// Leases runs to a session. Including its existing leases, the session may hold at most <see cref="WindowJobs"/>
-/// leases and <see cref="WindowBytes"/> of payload. A worker with a free slot always gets at least one job, even if the
-/// job exceeds the byte limit.
-/// </summary>
-public sealed record GrantLeases(uint Session, int Slots, int WindowJobs, long WindowBytes) : Command;
-
-/// <summary>Acks from a worker.</summary>
-/// <param name="Session">The worker's session.</param>
-/// <param name="FirstToken">The first fencing token of the block that the bitmap covers.</param>
-/// <param name="Count">The number of runs in the block.</param>
-/// <param name="Bitmap">
-/// One bit per run in the block, lowest bit first. Set if the run succeeded and returned no result.
-/// </param>
-/// <param name="Items">The acks that the bitmap cannot express, such as failures and successes with a result.</param>
-public sealed record AckRuns(
-    uint Session, FencingToken FirstToken, int Count, ReadOnlyMemory<byte> Bitmap, AckItem[] Items) : Command
-{
-    /// <summary>Mean handler duration of the successful runs, in microseconds.</summary>
-    public long MeanRunUs { get; init; }
-
-    /// <summary>Whether the bitmap marks the run at this block position as succeeded.</summary>
-    internal bool HasSucceeded(int position) => ((Bitmap.Span[position / 8] >> (position % 8)) & 1) != 0;
-}
-
-/// <summary>
-/// Releases leases without an ack, because the handler has not started or the worker is shutting down.
-/// </summary>
-public sealed record ReleaseRuns(uint Session, RunRef[] Runs) : Command
-{
-    public FencingToken[] Started { get; init; } = [];
-
-    /// <summary>
-    /// If true, releasing an unstarted run does not count toward <see cref="Limits.FreeReturnsMax"/>.
-    /// </summary>
-    public bool IsPrefetched { get; init; }
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.ResumeCluster, "", []);
 }
 
 /// <summary>No two live jobs may have the same unique key.</summary>

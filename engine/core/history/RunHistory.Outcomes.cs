@@ -57,7 +57,7 @@ internal sealed partial class RunHistory
     /// </summary>
     public void Delete(in OutcomeRecord outcome)
     {
-        Invariant.Holds(outcome.State is not (RunState.Dead or RunState.Unknown));
+        Invariant.Holds(!outcome.State.IsFinalFailure());
         _deletedOutcomes.Set(outcome.NumberInCluster);
         queues[outcome.Queue].KeepUntil(entry.SteadyMs + Limits.HistoryKeptMsMin);
         reads.Put(outcome with

@@ -158,7 +158,7 @@ internal sealed partial class RunHistory
 
     private void RetainPayload(QueueState queue, in OutcomeRecord outcome)
     {
-        if (outcome.State is not (RunState.Dead or RunState.Unknown))
+        if (!outcome.State.IsFinalFailure())
         {
             ReleasePayload(outcome.Seq);
             return;

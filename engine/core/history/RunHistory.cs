@@ -99,7 +99,7 @@ internal sealed partial class RunHistory(
     /// <returns>Whether the follow-up was still pending.</returns>
     public bool InvalidateOutcome(in OutcomeRecord outcome, bool isDismissed = false)
     {
-        Invariant.Holds(outcome.State is RunState.Dead or RunState.Unknown);
+        Invariant.Holds(outcome.State.IsFinalFailure());
         queues[outcome.Queue].Count(outcome.State, -1);
         batches.RemoveOutcome(
             outcome.Seq, outcome.State, isDismissed, wasBlocking: outcome.KeptHours == RetentionRules.ExemptHours);

@@ -249,7 +249,7 @@ internal sealed class AckHandler(
             return new ItemResult(code, item.Seq, outcome.State, item.Token);
         }
 
-        if (outcome.State is not (RunState.Dead or RunState.Unknown))
+        if (!outcome.State.IsFinalFailure())
         {
             return new ItemResult(ResultCode.LeaseLost, item.Seq, outcome.State);
         }

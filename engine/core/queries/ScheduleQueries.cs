@@ -230,6 +230,7 @@ public sealed class ScheduleQueries
         {
             ContentHash = row.ContentHash,
             IsPaused = row.IsPaused,
+            IsPausedBySet = row.IsPausedBySet,
             Note = _schedules.NoteOf(row.Seq),
             IsBackfill = row.IsBackfill,
             IsExhausted = row.IsExhausted,

@@ -71,7 +71,7 @@ internal sealed partial class QueueTable
         {
             RecordSuccess(queue);
         }
-        else if (state is RunState.Dead or RunState.Unknown)
+        else if (state.IsFinalFailure())
         {
             RecordFailure(queue, run);
             CountWork(queue, new WorkCounts { Dead = 1 });

@@ -1,3 +1,4 @@
+using System.Text;
 using Sched.Wheel;
 
 namespace Sched.Engine;
@@ -56,6 +57,9 @@ public readonly record struct JobRecord
 
     /// <summary>Whether this is a job of the namespace whose ID is derived from its sequence number.</summary>
     public bool HasGeneratedIdIn(uint space) => Id.IsEmpty && Change is null && Namespace == space;
+
+    /// <summary>The ID that users see: the submitted one, or else one derived from the sequence number.</summary>
+    public string FormatId() => Id.IsEmpty ? JobIds.FromSeq(Seq).ToString() : Encoding.UTF8.GetString(Id.Span);
 
     /// <summary>A deep copy, so that a larger shared buffer is not kept alive.</summary>
     public JobRecord Copy() => this with

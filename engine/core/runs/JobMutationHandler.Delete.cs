@@ -29,7 +29,7 @@ internal sealed partial class JobMutationHandler
 
     private void DeleteFinished(in OutcomeRecord outcome)
     {
-        if (outcome.State is RunState.Dead or RunState.Unknown)
+        if (outcome.State.IsFinalFailure())
         {
             transitions.ReplaceOutcome(outcome with { IsDeleted = true, Detail = default }, RunState.Cancelled);
         }

@@ -118,7 +118,7 @@ internal sealed partial class JobMutationHandler(
         {
             var isFinished = history.TryFindOutcome(seq, out var outcome);
             Invariant.Holds(isFinished);
-            return outcome.State is RunState.Dead or RunState.Unknown
+            return outcome.State.IsFinalFailure()
                 ? ResultCode.InvalidState
                 : ResultCode.AlreadyFinished;
         }
@@ -197,7 +197,7 @@ internal sealed partial class JobMutationHandler(
     {
         var isFinished = history.TryFindOutcome(seq, out var outcome);
         Invariant.Holds(isFinished);
-        if (outcome.State is not (RunState.Dead or RunState.Unknown))
+        if (!outcome.State.IsFinalFailure())
         {
             return ResultCode.AlreadyFinished;
         }

@@ -13,63 +13,43 @@ internal sealed partial class RunLookup
         reads.Clear();
         foreach (var command in commands)
         {
-            Want(command);
+            command.Prefetch(this);
         }
 
         reads.Fetch();
-        WantUniqueKeysOfDead(commands);
-        reads.Fetch();
-    }
-
-    private void Want(Command command)
-    {
-        switch (command)
+        foreach (var command in commands)
         {
-            case SubmitJobs submit:
-                Want(submit);
-                break;
-            case SubmitBlock submit:
-                Want(submit);
-                break;
-            case CancelJobs cancel:
-                Want(cancel.Namespace, cancel.Jobs);
-                break;
-            case CancelByKey cancel when queues.TryFindNamespace(cancel.Namespace, out var space):
-                reads.RequestName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, cancel.Key.Span));
-                break;
-            case RequeueJobs requeue:
-                Want(requeue.Namespace, requeue.Jobs);
-                break;
-            case RescheduleJobs change:
-                Want(change.Namespace, change.Jobs);
-                break;
-            case MoveJobs move:
-                Want(move.Namespace, move.Jobs);
-                break;
-            case DeleteJobs delete:
-                Want(delete.Namespace, delete.Jobs);
-                break;
-            case BulkStep step:
-                foreach (var run in step.Runs)
-                {
-                    reads.RequestRun(run);
-                }
+            command.PrefetchUniqueKeys(this);
+        }
 
-                break;
-            case AckRuns ack:
-                Want(ack);
-                break;
-            case ReleaseRuns release:
-                foreach (var run in release.Runs)
-                {
-                    WantOutcome(run.Seq);
-                }
+        reads.Fetch();
+    }
 
-                break;
+    public void Want(CancelByKey cancel)
+    {
+        if (queues.TryFindNamespace(cancel.Namespace, out var space))
+        {
+            reads.RequestName(JobIds.UniqueKeyOf(entry.HashKey, space.Number, cancel.Key.Span));
         }
     }
 
-    private void Want(SubmitJobs submit)
+    public void Want(BulkStep step)
+    {
+        foreach (var run in step.Runs)
+        {
+            reads.RequestRun(run);
+        }
+    }
+
+    public void Want(ReleaseRuns release)
+    {
+        foreach (var run in release.Runs)
+        {
+            WantOutcome(run.Seq);
+        }
+    }
+
+    public void Want(SubmitJobs submit)
     {
         if (!queues.TryFindNamespace(submit.Namespace, out var space))
         {
@@ -90,7 +70,7 @@ internal sealed partial class RunLookup
         }
     }
 
-    private void Want(SubmitBlock submit)
+    public void Want(SubmitBlock submit)
     {
         if (queues.TryFindNamespace(submit.Namespace, out var space) && CommandBounds.IsValid(submit.Jobs))
         {
@@ -102,7 +82,7 @@ internal sealed partial class RunLookup
         }
     }
 
-    private void Want(string spaceName, JobRef[] jobs)
+    public void Want(string spaceName, JobRef[] jobs)
     {
         if (!queues.TryFindNamespace(spaceName, out var space))
         {
@@ -122,7 +102,7 @@ internal sealed partial class RunLookup
         }
     }
 
-    private void Want(AckRuns ack)
+    public void Want(AckRuns ack)
     {
         foreach (ref readonly var item in ack.Items.AsSpan())
         {
@@ -165,28 +145,7 @@ internal sealed partial class RunLookup
         }
     }
 
-    // Prefetches the unique keys of jobs being requeued, to check for conflicts. This needs a second pass, because the
-    // key is in the job's record.
-    private void WantUniqueKeysOfDead(ReadOnlySpan<Command> commands)
-    {
-        foreach (var command in commands)
-        {
-            switch (command)
-            {
-                case RequeueJobs requeue:
-                    WantUniqueKeys(requeue.Namespace, requeue.Jobs);
-                    break;
-                case RescheduleJobs change:
-                    WantUniqueKeys(change.Namespace, change.Jobs);
-                    break;
-                case BulkStep step:
-                    Array.ForEach(step.Runs, WantUniqueKey);
-                    break;
-            }
-        }
-    }
-
-    private void WantUniqueKeys(string spaceName, JobRef[] jobs)
+    public void WantUniqueKeys(string spaceName, JobRef[] jobs)
     {
         if (!queues.TryFindNamespace(spaceName, out var space))
         {
@@ -202,7 +161,7 @@ internal sealed partial class RunLookup
         }
     }
 
-    private void WantUniqueKey(long seq)
+    public void WantUniqueKey(long seq)
     {
         if (reads.TryGetJob(seq, out var job) && job.Spec.Unique is { } rule)
         {

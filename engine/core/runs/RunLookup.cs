@@ -164,7 +164,7 @@ internal sealed partial class RunLookup(
         }
 
         var lastLease = outcome.Token.Value > outcome.LastAttempt.Value ? outcome.Token : outcome.LastAttempt;
-        var failedMs = outcome.State is RunState.Dead or RunState.Unknown ? outcome.FinishedMs : 0;
+        var failedMs = outcome.State.IsFinalFailure() ? outcome.FinishedMs : 0;
         info = new RunInfo(
             outcome.State, outcome.Queue, outcome.NumberInCluster, failedMs, lastLease, IsCancelling: false);
         return true;

@@ -18,7 +18,7 @@ internal sealed class AppBuildTable(ApplyContext entry, QueueTable queues) : ISn
     /// <summary>The owner of a schedule set; 0 if it has none.</summary>
     public long OwnerOf(string space, string set) => Find(space, set)?.Owner ?? 0;
 
-    /// <summary>The opaque state that an application stored with its schedule set.</summary>
+    /// <summary>The opaque state that the server stored with a schedule set.</summary>
     public long[] StateOf(string space, string set) => Find(space, set)?.State ?? [];
 
     /// <summary>

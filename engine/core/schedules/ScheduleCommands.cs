@@ -10,6 +10,23 @@ public sealed record PutSchedules(string Namespace, string[] Queues, ScheduleSpe
 {
     /// <summary>See <see cref="ChangeAuthor.Call"/>.</summary>
     public long Call { get; init; }
+
+    public override int CountItems() => Schedules.Length;
+
+    public override Command Slice(Range range)
+    {
+        var schedules = Schedules[range];
+        var queues = DistinctQueues(schedules.Select(static schedule => schedule.Job.Queue));
+        foreach (ref var schedule in schedules.AsSpan())
+        {
+            var queue = Array.BinarySearch(queues, schedule.Job.Queue);
+            schedule = schedule with { Job = schedule.Job with { Queue = queue } };
+        }
+
+        return this with { Schedules = schedules, Queues = Array.ConvertAll(queues, queue => Queues[queue]) };
+    }
+
+    internal override Result Apply(JobEngine engine) => engine.ScheduleHandler.Put(this);
 }
 
 /// <summary>Pauses, resumes or deletes schedules.</summary>
@@ -28,6 +45,13 @@ public sealed record ChangeSchedules(string Namespace, ReadOnlyMemory<byte>[] Na
 
     /// <summary>See <see cref="ChangeAuthor.Call"/>.</summary>
     public long Call { get; init; }
+
+    public override int CountItems() => Names.Length;
+
+    public override Command Slice(Range range) =>
+        this with { Names = Names[range], Versions = Versions.Length == 0 ? [] : Versions[range] };
+
+    internal override Result Apply(JobEngine engine) => engine.ScheduleHandler.Change(this);
 }
 
 /// <summary>
@@ -54,8 +78,10 @@ public sealed record ClaimScheduleSet(string Namespace, string Set, string Build
     /// <summary>True if the process is shutting down.</summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>Opaque application state to store with the schedule set. If empty, the stored state is kept.</summary>
+    /// <summary>Opaque state that the server stores with the set. If empty, the stored state is kept.</summary>
     public long[] State { get; init; } = [];
+
+    internal override Result Apply(JobEngine engine) => engine.AppBuildTable.Claim(this);
 }
 
 /// <summary>
@@ -66,6 +92,12 @@ public sealed record PlanOccurrences(ScheduleStep[] Steps) : Command
 {
     /// <summary>The <see cref="ZoneFile.Number"/> of the time zone data used to compute the occurrences.</summary>
     public int Zones { get; init; }
+
+    public override int CountItems() => Steps.Length;
+
+    public override Command Slice(Range range) => this with { Steps = Steps[range] };
+
+    internal override Result Apply(JobEngine engine) => engine.OccurrencePlanHandler.Plan(this);
 }
 
 /// <summary>
@@ -76,6 +108,21 @@ public sealed record InstallTimeZoneData(string Version, ReadOnlyMemory<byte> Da
 {
     /// <summary>Identifies the part in a multipart upload; null if <see cref="Data"/> holds the whole file.</summary>
     public ZonePart? Part { get; init; }
+
+    public override int CountItems() => Data.Length;
+
+    public override Command Slice(Range range)
+    {
+        var whole = Part ?? new ZonePart(Data.Length, 0, ContentHash.Hash(Data.Span));
+        return this with { Data = Data[range], Part = whole with { Start = whole.Start + range.Start.Value } };
+    }
+
+    internal override Result Apply(JobEngine engine) => engine.ZoneTable.Install(this);
+
+    internal override AuditSetting[]? CaptureSettings(AuditSettings settings) => settings.CaptureTimeZoneData();
+
+    internal override AuditRow Describe(Result result, AuditSetting[]? before) =>
+        new(AuditAction.InstallTimeZoneData, "", [Version]);
 }
 
 /// <summary>
@@ -116,6 +163,14 @@ public enum ScheduleChange : byte
 
     /// <summary>Deletes the schedule, cancels waiting runs and asks handlers to stop.</summary>
     DeleteAndCancel = 5,
+
+    /// <summary>
+    /// The schedule's set pauses it, because the newest build does not declare it. Does nothing to a paused schedule.
+    /// </summary>
+    PauseUndeclared = 6,
+
+    /// <summary>Resumes the schedule only if <see cref="PauseUndeclared"/> is why it is paused.</summary>
+    ResumeDeclared = 7,
 }
 
 /// <summary>One schedule of a <see cref="PutSchedules"/>.</summary>

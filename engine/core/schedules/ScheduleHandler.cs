@@ -73,7 +73,15 @@ internal sealed partial class ScheduleHandler(
     private ItemResult Change(int slot, ChangeSchedules command, ChangeAuthor by)
     {
         var change = command.Change;
-        if (change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp)
+
+        // A set never takes over or ends an operator's pause.
+        if ((change == ScheduleChange.PauseUndeclared && schedules[slot].IsPaused)
+            || (change == ScheduleChange.ResumeDeclared && !schedules[slot].IsPausedBySet))
+        {
+            return new ItemResult(ResultCode.Done);
+        }
+
+        if (change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared)
         {
             return new ItemResult(ResultCode.Done, Resume(slot, change == ScheduleChange.ResumeAndCatchUp, by));
         }
@@ -93,6 +101,7 @@ internal sealed partial class ScheduleHandler(
 
         var wasPaused = schedules[slot].IsPaused;
         schedules.Pause(slot);
+        schedules[slot].IsPausedBySet = change == ScheduleChange.PauseUndeclared;
         if (!wasPaused || command.Note.Length > 0)
         {
             schedules.SetNote(slot, command.Note);
@@ -110,7 +119,7 @@ internal sealed partial class ScheduleHandler(
             return 0;
         }
 
-        row.IsPaused = row.IsDeleting = row.IsSettling = false;
+        row.IsPaused = row.IsPausedBySet = row.IsDeleting = row.IsSettling = false;
         row.Failures = 0;
         schedules.SetNote(slot, "");
         schedules.History.RejectOlderPlans(ref row);

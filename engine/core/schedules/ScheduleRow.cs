@@ -50,6 +50,9 @@ internal struct ScheduleRow : IRow
     public bool HasCalendar;
     public bool MovesOccurrences;
 
+    /// <summary>True if the schedule is paused only by <see cref="ScheduleChange.PauseUndeclared"/>.</summary>
+    public bool IsPausedBySet;
+
     /// <summary>The slot of the occurrence history; -1 before the first occurrence.</summary>
     public int History;
 
@@ -170,6 +173,7 @@ internal struct ScheduleRow : IRow
         fields.Serialize(ref Failures);
         fields.Serialize(ref Overlap);
         fields.Serialize(ref IsPaused);
+        fields.Serialize(ref IsPausedBySet);
         fields.Serialize(ref CatchesUp);
         fields.Serialize(ref IsBackfill);
         fields.Serialize(ref FixedDelayMs);

@@ -105,7 +105,7 @@ internal sealed class ScheduleRuns(ApplyContext entry, RunTable runs, BatchTable
             schedules.Timers.Recheck(in row);
         }
 
-        if (state is RunState.Dead or RunState.Unknown)
+        if (state.IsFinalFailure())
         {
             schedules.History.RecordFailure(ref row);
             row.Failures = (short)Math.Min(row.Failures + 1, short.MaxValue);

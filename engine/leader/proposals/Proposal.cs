@@ -31,7 +31,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
         AckRuns ack => ack.Count + ack.Items.Length,
         InstallTimeZoneData => 1,
         SubmitBlock submit => submit.Jobs.Count,
-        _ => CommandSplitter.CountOf(command),
+        _ => command.CountItems(),
     };
 
     /// <summary>
@@ -56,10 +56,10 @@ internal sealed class Proposal(ulong id, string caller, Command command)
     /// </summary>
     public bool TryHalve()
     {
-        var half = CommandSplitter.CountOf(Command) / 2;
+        var half = Command.CountItems() / 2;
         if (half > 0)
         {
-            Command = CommandSplitter.Take(Command, ..half);
+            Command = Command.Slice(..half);
         }
 
         return half > 0;
@@ -77,7 +77,7 @@ internal sealed class Proposal(ulong id, string caller, Command command)
                 result.Code, [.. _partialResult.Items, .. result.Items],
                 [.. _partialResult.Rejected, .. result.Rejected],
                 result.Number);
-            var count = CommandSplitter.CountOf(Command);
+            var count = Command.CountItems();
             _appliedItems += count;
 
             // Items are usually of similar size, so start the next part at three times the previous item count.
@@ -120,8 +120,8 @@ internal sealed class Proposal(ulong id, string caller, Command command)
             itemsMax = RejectOvertaking((SubmitJobs)_original, itemsMax);
         }
 
-        var end = Math.Min(CommandSplitter.CountOf(_original), _appliedItems + itemsMax);
-        return _appliedItems < end ? CommandSplitter.Take(_original, _appliedItems..end) : null;
+        var end = Math.Min(_original.CountItems(), _appliedItems + itemsMax);
+        return _appliedItems < end ? _original.Slice(_appliedItems..end) : null;
     }
 
     // The engine applies SubmitOrder only within a part. This rejects the next jobs that would overtake a job of an

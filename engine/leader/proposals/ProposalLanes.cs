@@ -110,7 +110,7 @@ internal sealed partial class ProposalLanes : IDisposable
         if (!_clock.HasAgreedTime)
         {
             // The members' clocks are otherwise compared only every two seconds.
-            _clock.RecordAgreedTime(_options.AgreedTime()?.OffsetTicks);
+            _clock.RecordAgreedTime(_options.Clocks?.AgreedTime?.OffsetTicks);
         }
 
         if (command is SubmitBlock block && NeedsAdjustedTimes(block.Jobs))
@@ -241,7 +241,7 @@ internal sealed partial class ProposalLanes : IDisposable
     private void Pump()
     {
         _isPumpScheduled = false;
-        if (_isServing && !_isPaused && _options.IsDiskHung())
+        if (_isServing && !_isPaused && _options.Disk.IsHung)
         {
             // The disk is hung, so pause and keep the commands queued. Either the disk recovers, or the callers retry
             // with the next leader.

@@ -98,7 +98,7 @@ internal sealed partial class ScheduleDriver(
     private void Scan()
     {
         _isScanScheduled = false;
-        if (_isActive && options.IsFull())
+        if (_isActive && options.Disk.IsFull)
         {
             tasks.Watch(WakeLaterAsync());
         }

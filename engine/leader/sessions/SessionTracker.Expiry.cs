@@ -49,7 +49,7 @@ internal sealed partial class SessionTracker
     private void ExtendAfterStall()
     {
         var now = _time.GetTimestamp();
-        var stalled = _time.GetElapsedTime(_lastTickAt, now) - (_options.IsDiskHung() ? TimeSpan.Zero : TickInterval);
+        var stalled = _time.GetElapsedTime(_lastTickAt, now) - (_options.Disk.IsHung ? TimeSpan.Zero : TickInterval);
         if (stalled < WaitMin)
         {
             return;

@@ -7,8 +7,7 @@ namespace Sched.Leader;
 /// and slews toward the time that the members agree on. If it is ahead, it slows down or stops; only a log entry can
 /// rewind it. It errs on the side of being behind, because an early run cannot be undone.
 /// </summary>
-/// <param name="otherClocks">See <see cref="LeaderOptions.OtherClocks"/>.</param>
-internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? otherClocks = null)
+internal sealed class LeaderClock(TimeProvider time, IMemberClocks? clocks = null)
 {
     // Maximum slew rate in ppm. Quartz clocks drift by less than 100 ppm, so slewing always catches up.
     private const long SlewPerMillion = 500;
@@ -48,7 +47,7 @@ internal sealed class LeaderClock(TimeProvider time, Func<IEnumerable<long?>>? o
     public TimeSpan Error =>
         IsSynchronized && !IsPaused ? new TimeSpan(_target.OffsetTicks - OffsetTicks) : TimeSpan.Zero;
 
-    private long? PlausibleWallOffset => (otherClocks?.Invoke() ?? []).Append(time.WallOffsetTicks())
+    private long? PlausibleWallOffset => (clocks?.PeerOffsetTicks ?? []).Append(time.WallOffsetTicks())
         .Where(wall => wall - OffsetTicks <= PlausibleLagTicks).Max();
 
     // How far this clock is ahead of the members' agreed time, minus the measurement uncertainty. Otherwise network

@@ -23,16 +23,16 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
 
     private readonly LeaderClock _clock;
     private readonly ProposalLanes _lanes;
-    private readonly Func<bool> _isStepWanted;
+    private readonly IDiskStatus _disk;
     private readonly ITimer _timer;
     private readonly List<PendingEntry> _inFlight = [];
     private long _nextMs = Never;
     private long _armedForMs = Never;
     private bool _isPartial;
 
-    public TimeAdvancer(LeaderClock clock, ProposalLanes lanes, BackgroundTasks tasks, Func<bool> isStepWanted)
+    public TimeAdvancer(LeaderClock clock, ProposalLanes lanes, BackgroundTasks tasks, IDiskStatus disk)
     {
-        (_clock, _lanes, _isStepWanted) = (clock, lanes, isStepWanted);
+        (_clock, _lanes, _disk) = (clock, lanes, disk);
         _timer = tasks.NewTimer(Recheck);
     }
 
@@ -48,7 +48,7 @@ internal sealed class TimeAdvancer : ILeaderPart, ICommandSource, IDisposable
     /// <summary>Re-arms the timer. Call this every two seconds, because the clock may have been corrected.</summary>
     public void Recheck()
     {
-        _nextMs = _nextMs != Never && _isStepWanted() ? Math.Min(_nextMs, _clock.NowMs()) : _nextMs;
+        _nextMs = _nextMs != Never && _disk.NeedsCheckpoint ? Math.Min(_nextMs, _clock.NowMs()) : _nextMs;
         _armedForMs = Never;
         Arm();
     }

@@ -21,16 +21,14 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
             return await continuation(request, context);
         }
 
-        var caller = await authenticator.AdmitAsync(context);
-        var space = access.ClusterScoped ? null : MethodPermissions.NamespaceOf((IMessage)request, caller.Principal);
-        ApiErrors.ThrowIf(MethodPermissions.Check(access, caller, space));
+        var (caller, redaction) = await AuthorizeAsync(access, (IMessage)request, context);
 
         // A poll can block for a minute, so abort it if its token is revoked.
         using var waiting = request is PollJobsRequest
             ? streams.Add(caller.Principal, () => Streams.Abort(context))
             : null;
         var response = await continuation(request, context);
-        if (space is not null && !caller.SeesContents)
+        if (redaction.IsEnabled)
         {
             Redactor.Hide((IMessage)response);
         }
@@ -78,16 +76,32 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
         await served;
     }
 
+    private async Task<(Caller Caller, ResponseRedaction Redaction)> AuthorizeAsync(
+        V1.Access access, IMessage request, ServerCallContext context)
+    {
+        var caller = await authenticator.AdmitAsync(context);
+        var space = access.ClusterScoped ? null : MethodPermissions.NamespaceOf(request, caller.Principal);
+        ApiErrors.ThrowIf(MethodPermissions.Check(access, caller.Principal, space));
+        if (space is null)
+        {
+            return (caller, new ResponseRedaction());
+        }
+
+        caller = caller with { IsOwnOnly = !caller.Principal.May(access.RequiredRole, space) };
+        var redaction = new ResponseRedaction { IsEnabled = !caller.MayOperate(space) };
+        context.GetHttpContext().Features.Set(caller);
+        context.GetHttpContext().Features.Set(redaction);
+        return (caller, redaction);
+    }
+
     // Authorizes a watch like a unary request, and returns a stream that redacts. WaitInterceptor handles revocation.
     private async Task<IServerStreamWriter<T>> AuthorizeWatchAsync<T>(
         IMessage request, IServerStreamWriter<T> responses, ServerCallContext context)
     {
-        var caller = await authenticator.AdmitAsync(context);
-        var space = MethodPermissions.NamespaceOf(request, caller.Principal);
-        ApiErrors.ThrowIf(MethodPermissions.Check(MethodPermissions.Of(context.Method)!, caller, space));
+        var (_, redaction) = await AuthorizeAsync(MethodPermissions.Of(context.Method)!, request, context);
         return new MessageStream<T>(update =>
         {
-            if (!caller.SeesContents)
+            if (redaction.IsEnabled)
             {
                 Redactor.Hide(update);
             }
@@ -104,7 +118,7 @@ internal sealed class AccessInterceptor(Authenticator authenticator, OpenStreams
         }
 
         var caller = await authenticator.AdmitAsync(context);
-        ApiErrors.ThrowIf(MethodPermissions.Check(access, caller, space: null));
+        ApiErrors.ThrowIf(MethodPermissions.Check(access, caller.Principal, space: null));
         return streams.Add(caller.Principal, end);
     }
 }

@@ -22,23 +22,11 @@ namespace Sched.Server.Http;
 internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup tokens, SerialScheduler scheduler)
     : Interceptor
 {
-    private static readonly string[] ServedAnywhere =
-    [
-        "/sched.v1.ClusterService/GetCluster", "/sched.v1.AlertService/ClearAlert",
-        "/sched.v1.AccessService/GetCurrentToken", "/sched.v1.ClusterService/InitCluster",
-        "/grpc.health.v1.Health/Check",
-    ];
-
     // The request header that allows a stale read, and the response header with the state's age in milliseconds.
     private const string OldStateHeader = "sched-allow-stale";
     private const string StateAgeHeader = "sched-state-age-ms";
 
-    private const string Alerts = "/sched.v1.AlertService/ListAlerts";
-
     private static readonly TimeSpan ElectionTimeout = TimeSpan.FromSeconds(5);
-
-    // The only forwarded RPC that is not cancelled when the leader changes, because changing the leader is its purpose.
-    private const string Transfer = "/sched.v1.ClusterService/TransferLeadership";
 
     // The stream that forwards submissions to the leader. Accessed only on the serial scheduler.
     private SubmitForwarder? _submits;
@@ -46,9 +34,9 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
-        if (context.Method.StartsWith("/sched.v1.PeerService/", StringComparison.Ordinal)
-            || ServedAnywhere.Contains(context.Method)
-            || route.IsServedWhileStalled(context.Method))
+        // Peer RPCs and health checks have no options, and are never forwarded.
+        if (RpcOptions.Find(context.Method) is not { Forwarding.ServedLocally: false } rpc
+            || route.IsServedWhileStalled(rpc))
         {
             return await continuation(request, context);
         }
@@ -83,7 +71,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         ServerCallContext context,
         ServerStreamingServerMethod<TRequest, TResponse> continuation)
     {
-        if (WaitInterceptor.IsWatch(request) && !route.IsLocal && !route.IsServedWhileStalled(context.Method))
+        if (WaitInterceptor.IsWatch(request) && !route.IsLocal && !route.IsServedWhileStalled(OptionsOf(context)))
         {
             var leader = CallerHeaders.IsForwarded(context) ? null : await route.WaitAsync(context.CancellationToken);
             if (!route.IsLocal)
@@ -94,13 +82,15 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
             }
         }
 
-        if (WaitInterceptor.IsWatch(request) && !route.IsServedWhileStalled(context.Method))
+        if (WaitInterceptor.IsWatch(request) && !route.IsServedWhileStalled(OptionsOf(context)))
         {
             await ConfirmCallerAsync(context);
         }
 
         await continuation(request, responseStream, context);
     }
+
+    private static RpcOptions OptionsOf(ServerCallContext context) => RpcOptions.Find(context.Method)!;
 
     private ValueTask ConfirmCallerAsync(ServerCallContext context) =>
         context.GetHttpContext().Features.Get<Caller>() is { } caller
@@ -125,7 +115,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
                 new CallOptions(CallerHeaders.Forward(context), cancellationToken: either.Token), request);
 
             // The leader checks job ownership and redacts the updates.
-            Caller.Of(context).SeesContents = true;
+            ResponseRedaction.Of(context).IsEnabled = false;
             while (await call.ResponseStream.MoveNext(CancellationToken.None))
             {
                 await responses.WriteAsync(call.ResponseStream.Current, CancellationToken.None);
@@ -146,13 +136,13 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
     // minute, callers with a token may only list alerts.
     private bool MayReadOld(ServerCallContext context) =>
         route.StateAge < ClusterHealth.TokensTrustedFor || Caller.Of(context).Principal.Token.Id == 0
-        || context.Method == Alerts;
+        || OptionsOf(context).Forwarding.StaleReads == StaleReads.Unlimited;
 
-    // Whether a stale read is allowed. Never for a wait, or for GetJob, which must reflect every acknowledged change.
+    // Whether a stale read is allowed. Never for a wait.
     private bool IsOldStateEnough(ServerCallContext context) =>
         context.RequestHeaders.GetValue(OldStateHeader) is not null && route.HasState && MayReadOld(context)
         && WaitScope.Of(context.GetHttpContext()) is null
-        && LeaderRoute.IsRead(context.Method) && context.Method != $"/{JobService.Descriptor.FullName}/GetJob";
+        && OptionsOf(context) is { IsReadOnly: true, Forwarding.StaleReads: not StaleReads.Never };
 
     /// <summary>
     /// Serves a stale read from local state, without payloads or results. The response includes the state's age.
@@ -163,7 +153,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         where TResponse : class
     {
         StaleRead.IsAllowed = true;
-        Caller.Of(context).SeesContents = false;
+        ResponseRedaction.Of(context).IsEnabled = true;
         context.GetHttpContext().Response.Headers[StateAgeHeader] =
             ((long)route.StateAge.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
         return await continuation(request, context);
@@ -187,11 +177,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
             NameLeader(context, leader);
 
             // The leader has already checked job ownership and redacted the response.
-            if (context.GetHttpContext().Features.Get<Caller>() is { } caller)
-            {
-                caller.SeesContents = true;
-            }
-
+            ResponseRedaction.Of(context).IsEnabled = false;
             return await response;
         }
         catch (RpcException e)
@@ -225,7 +211,7 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
         where TResponse : class
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(
-            WaitScope.TokenOf(context), context.Method == Transfer ? CancellationToken.None : left);
+            WaitScope.TokenOf(context), OptionsOf(context).Forwarding.ChangesLeader ? CancellationToken.None : left);
         var headers = CallerHeaders.Forward(context);
         if (NodeTracing.CurrentTraceParent is { } traceParent)
         {
@@ -248,5 +234,5 @@ internal sealed class ForwardingInterceptor(LeaderRoute route, TokenLookup token
     }
 
     private static ApiError LostOnTheWay(string method) =>
-        LeaderRoute.IsRead(method) ? ApiErrors.NoLeader() : ApiErrors.CommitUnknown();
+        RpcOptions.Find(method)!.IsReadOnly ? ApiErrors.NoLeader() : ApiErrors.CommitUnknown();
 }

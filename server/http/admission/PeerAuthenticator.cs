@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Frozen;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -17,29 +18,18 @@ namespace Sched.Server.Http;
 /// </summary>
 internal sealed class PeerAuthenticator
 {
-    private const string Service = "/sched.v1.PeerService/";
-
     // The largest request of a non-member. It is ample for a node's report.
     private const int NonMemberBytesMax = 256 << 10;
 
     // Not aborted when its sender is removed, because the request may be that very removal.
     private const string RemoveMember = "/sched.v1.ClusterService/RemoveMember";
 
-    // The RPCs that a removed node may still call, so that it can verify a notification of its removal.
-    private static readonly string[] ForRemoved = [Service + "FindMember", Service + "Identify"];
+    private static readonly V1.PeerCallers MembersOnly = new();
 
-    // The RPCs that a non-member may call. Those that change something check the certificate themselves.
-    private static readonly string[] ForNonMembers =
-    [
-        .. ForRemoved, Service + "Announce", Service + "ListMembers", Service + "Join", Service + "Exchange",
-    ];
-
-    // The RPCs that change this node's membership.
-    private static readonly string[] OfLeaders = [Service + "Admit", Service + "NotifyRemoved"];
-
-    // The RPCs with which nodes find out whether they are in the same cluster. They compare the cluster IDs themselves.
-    private static readonly string[] ForOtherClusters =
-        [.. ForRemoved, Service + "Announce", Service + "Exchange", Service + "Admit"];
+    private static readonly FrozenDictionary<string, V1.PeerCallers> CallersByPath = V1.PeerService.Descriptor.Methods
+        .ToFrozenDictionary(
+            V1.RpcOptions.PathOf,
+            static method => method.GetOptions()?.GetExtension(V1.PeerExtensions.PeerCallers) ?? MembersOnly);
 
     private readonly LocalNode _self;
     private readonly PeerTable _peers;
@@ -96,7 +86,7 @@ internal sealed class PeerAuthenticator
         }
 
         var clusterId = context.Request.Headers[PeerLink.ClusterIdHeader].ToString();
-        if (_peers.IsOtherCluster(clusterId) && !ForOtherClusters.Contains(context.Request.Path.Value))
+        if (_peers.IsOtherCluster(clusterId) && !CallersOf(context.Request.Path.Value).OtherClusters)
         {
             GrpcErrors.Write(context, new RpcException(new Status(
                 StatusCode.PermissionDenied, $"Node '{_self.Settings.Name}' belongs to another cluster.")));
@@ -152,13 +142,15 @@ internal sealed class PeerAuthenticator
     private RpcException? ErrorOf(PeerCertificate certificate, string? method) => certificate switch
     {
         { IsTrusted: false } => Unfit($"Node '{_self.Settings.Name}' no longer trusts this node's certificate."),
-        { IsFromSecret: true } when !ForRemoved.Contains(method) && certificate.Names.Any(_raft.IsRemoved) => Unfit(
-            "This node was removed from its cluster. To use it again, empty its directory, start it, "
-            + "and add it: schedctl cluster add."),
-        _ when ForNonMembers.Contains(method) => null,
-        _ when OfLeaders.Contains(method) && _access.MayUpdateMembers(certificate) => null,
+        { IsFromSecret: true } when !CallersOf(method).RemovedMembers && certificate.Names.Any(_raft.IsRemoved) =>
+            Unfit("This node was removed from its cluster. To use it again, empty its directory, start it, "
+                + "and add it: schedctl cluster add."),
+        _ when CallersOf(method).NonMembers => null,
+        _ when CallersOf(method).UnlistedLeaders && _access.MayUpdateMembers(certificate) => null,
         _ => _access.NotMember(certificate),
     };
+
+    private static V1.PeerCallers CallersOf(string? path) => CallersByPath.GetValueOrDefault(path ?? "", MembersOnly);
 
     private static RpcException Unfit(string message) => new(new Status(StatusCode.FailedPrecondition, message));
 }

@@ -147,8 +147,8 @@ internal sealed class WaitInterceptor : Interceptor
 
     private async Task ResumeAsync(ServerCallContext context, Func<Task> attempt, CancellationToken token)
     {
-        var caller = Caller.Of(context);
-        var seesContents = caller.SeesContents;
+        var redaction = ResponseRedaction.Of(context);
+        var wasEnabled = redaction.IsEnabled;
         long? outageSince = null;
         while (true)
         {
@@ -171,7 +171,7 @@ internal sealed class WaitInterceptor : Interceptor
             }
 
             // Forwarding leaves redaction to the leader, but the next attempt may be served by this node.
-            caller.SeesContents = seesContents;
+            redaction.IsEnabled = wasEnabled;
             await Task.Delay(ResumeDelay, _time, token);
         }
     }

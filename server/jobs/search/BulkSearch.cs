@@ -1,10 +1,11 @@
 using Sched.Engine;
+using Sched.Leader;
 using Sched.Server.Membership;
 
 namespace Sched.Server.Jobs;
 
 /// <summary>Finds the next jobs for a bulk operation.</summary>
-internal sealed class BulkSearch(Replica node)
+internal sealed class BulkSearch(Replica node) : IBulkStepSource
 {
     // The maximum number of jobs per step. It is below the engine's limit, so that a step does not noticeably delay
     // submissions and workers.

@@ -176,7 +176,7 @@ internal sealed class ChainReader(Replica node, JobLookup lookup, JobMapper mess
     {
         public JobBody Body { get; } = JobBody.Read(Record.Spec.Body);
 
-        public bool HasFailed => End.State is RunState.Dead or RunState.Unknown;
+        public bool HasFailed => End.State.IsFinalFailure();
 
         public bool IsOnDead => Header("sched-parent-state") != "SUCCEEDED";
 

@@ -71,7 +71,7 @@ internal sealed class ErrorGroups(Replica node, long epochUnixMs)
         {
             group.LastMs = job.AtMs;
             group.Error = ErrorFingerprinter.Headline(error);
-            group.Job = JobMapper.IdOf(job.Job);
+            group.Job = job.Job.FormatId();
             group.Schedule = JobMapper.ScheduleOf(job.Job);
             group.FireTimeMs = job.Job.Occurrence?.FireTimeMs;
         }

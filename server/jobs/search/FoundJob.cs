@@ -16,7 +16,7 @@ internal readonly record struct FoundJob(
     public RunState State => IsLive ? Run.State : End.State;
 
     /// <summary>Whether the last attempt failed, or the job expired before it started.</summary>
-    public bool HasFailed => IsLive ? Run.FailedMs > 0 : State is RunState.Dead or RunState.Unknown or RunState.Expired;
+    public bool HasFailed => IsLive ? Run.FailedMs > 0 : State.IsFinalFailureOrExpired();
 
     /// <summary>Whether the job may have run twice.</summary>
     public bool MayHaveRunTwice => IsLive ? Run.MayHaveRunTwice : End.MayHaveRunTwice;

@@ -253,7 +253,7 @@ internal sealed class JobCondition
     {
         var job = found.Job;
         if ((_filter.Key.Length > 0 && !IsText(job.Spec.Key, _filter.Key))
-            || (IdPrefix.Length > 0 && !JobMapper.IdOf(in job).StartsWith(IdPrefix, StringComparison.Ordinal))
+            || (IdPrefix.Length > 0 && !job.FormatId().StartsWith(IdPrefix, StringComparison.Ordinal))
             || (_filter.IdOrKeyContains.Length > 0 && !HasPart(in job))
             || (Schedule.Length > 0 && (job.Occurrence is not { } occurrence || !IsText(occurrence.Name, Schedule))))
         {
@@ -274,7 +274,7 @@ internal sealed class JobCondition
     }
 
     private bool HasPart(in JobRecord job) =>
-        JobMapper.IdOf(in job).Contains(_filter.IdOrKeyContains, StringComparison.OrdinalIgnoreCase)
+        job.FormatId().Contains(_filter.IdOrKeyContains, StringComparison.OrdinalIgnoreCase)
         || Encoding.UTF8.GetString(job.Spec.Key.Span)
             .Contains(_filter.IdOrKeyContains, StringComparison.OrdinalIgnoreCase);
 

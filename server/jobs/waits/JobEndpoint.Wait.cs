@@ -90,7 +90,7 @@ internal sealed partial class JobEndpoint
     private async Task<Job?> ReadJobAsync(string space, string id, ServerCallContext context)
     {
         var (index, epoch) = (node.Host.AppliedIndex, await node.EpochUnixMsAsync(context.CancellationToken));
-        var job = await _lookup.FindAsync(space, id, epoch, Caller.Of(context));
+        var job = await _lookup.FindAsync(space, id, epoch, context);
         job?.Revision = index;
         return job;
     }

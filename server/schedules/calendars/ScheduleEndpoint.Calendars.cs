@@ -88,11 +88,11 @@ internal sealed partial class ScheduleEndpoint
                 Caller.Of(context).Text, new DeleteCalendar(space, request.Name));
             ThrowIf(applied.Result.Code switch
             {
-                ResultCode.CalendarNotFound => CalendarNotFound(request.Name),
+                ResultCode.CalendarNotFound => null,
                 ResultCode.CalendarInUse => Of(ResultCode.CalendarInUse, request.Name),
                 var code => Of(code, space),
             });
-            return new DeleteCalendarResponse();
+            return new DeleteCalendarResponse { Existed = applied.Result.Code != ResultCode.CalendarNotFound };
         });
 
     private static ApiError CalendarNotFound(string name) => new(

@@ -24,7 +24,7 @@ public sealed class CheckpointFetchTests : IDisposable
         var files = new DirectoryFiles();
         var stop = new FailStop(static (_, _) => { }, NullLogger.Instance);
         await using var fetch = new CheckpointFetch(
-            own, [new RecordingState(own)], files, static () => long.MaxValue, static _ => false, stop,
+            own, [new RecordingState(own)], files, new StandaloneHost(), static _ => false, stop,
             NullLogger.Instance);
         var (first, second) = (Offer(leader, 100), Offer(leader, 200));
         fetch.Start(first);
@@ -55,7 +55,7 @@ public sealed class CheckpointFetchTests : IDisposable
         var files = new DirectoryFiles();
         var stop = new FailStop(static (_, _) => { }, NullLogger.Instance);
         await using var fetch = new CheckpointFetch(
-            own, [new RecordingState(own)], files, static () => long.MaxValue, static _ => false, stop,
+            own, [new RecordingState(own)], files, new StandaloneHost(), static _ => false, stop,
             NullLogger.Instance);
         foreach (var offer in new[] { Offer(leader, 100, "store"), Offer(leader, 200, "store") })
         {

@@ -12,6 +12,16 @@ public sealed class RaftLogContractTests : ReplicatedLogContract
 {
     internal override ILogCluster NewCluster(int size) => new TestRaftCluster(size);
 
+    private sealed class FailOnExitHost : IRaftHost
+    {
+        public bool IsDiskHung => false;
+
+        public long AvailableDiskBytes => long.MaxValue;
+
+        public void ExitProcess(string reason, int exitCode) =>
+            Assert.Fail($"The node wanted to exit with {exitCode}.");
+    }
+
     private sealed class TestRaftCluster : ILogCluster
     {
         private readonly string _directory = Directory.CreateTempSubdirectory("sched-contract-").FullName;
@@ -48,7 +58,7 @@ public sealed class RaftLogContractTests : ReplicatedLogContract
                 Files = new DirectoryFiles(),
                 ElectionTimeoutLowerMs = settings.ElectionTimeoutMs,
                 ElectionTimeoutUpperMs = settings.ElectionTimeoutMs * 2,
-                Exit = static (_, code) => Assert.Fail($"The node wanted to exit with {code}."),
+                Host = new FailOnExitHost(),
                 Loggers = settings.Loggers,
             });
             _replicas[node].Follow(started);

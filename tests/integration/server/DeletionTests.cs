@@ -81,6 +81,8 @@ public sealed class DeletionTests(OneNode shared)
         {
         }
 
+        var repeated = await _node.Api.DeleteAsync(new DeleteNamespaceRequest { Name = "brief" });
+        Assert.Equal((true, false), (repeated.IsDone, repeated.Existed));
         var submit = await _node.Api.SubmitManyAsync("brief", new JobSpec { Id = "a", Type = "t", Queue = "one" });
         Assert.Equal("NAMESPACE_NOT_FOUND", submit.Results[0].Error.Reason);
         var rejection = await Rejection.OfAsync(_node.Api.DeleteAsync(new DeleteNamespaceRequest { Name = "default" }));

@@ -351,7 +351,13 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
     private ResultCode Change(ModelSchedule schedule, ChangeSchedules command)
     {
         var change = command.Change;
-        if (change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp)
+        if ((change == ScheduleChange.PauseUndeclared && schedule.IsPaused)
+            || (change == ScheduleChange.ResumeDeclared && !schedule.IsPausedBySet))
+        {
+            return ResultCode.Done;
+        }
+
+        if (change is ScheduleChange.Resume or ScheduleChange.ResumeAndCatchUp or ScheduleChange.ResumeDeclared)
         {
             if (schedule.IsPaused)
             {
@@ -363,7 +369,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
                     ScheduleTransitions.DropWaiting(schedule, state.ClockMs, ScheduleOutcome.SkippedPaused);
                 }
 
-                schedule.IsPaused = schedule.IsPausedByDelete = schedule.IsSettling = false;
+                schedule.IsPaused = schedule.IsPausedBySet = schedule.IsPausedByDelete = schedule.IsSettling = false;
                 schedule.SplitMs = null;
                 schedule.PlannedUntilMs =
                     schedule.HasFixedDelay
@@ -377,7 +383,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             return ResultCode.Done;
         }
 
-        if (change == ScheduleChange.Pause)
+        if (change is ScheduleChange.Pause or ScheduleChange.PauseUndeclared)
         {
             if (!schedule.IsBackfill && !TrySettle(schedule))
             {
@@ -390,6 +396,7 @@ internal sealed partial class ScheduleCommandRules(ModelState state)
             }
 
             schedule.Note = schedule.IsPaused && command.Note.Length == 0 ? schedule.Note : command.Note;
+            schedule.IsPausedBySet = change == ScheduleChange.PauseUndeclared;
             ScheduleTransitions.Pause(schedule, state.ClockMs);
             return ResultCode.Done;
         }

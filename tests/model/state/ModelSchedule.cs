@@ -25,6 +25,8 @@ internal sealed class ModelSchedule(string @namespace, string name, long seq)
     public long PausedUntilMs { get; set; } = long.MinValue;
     public bool IsPaused { get; set; }
 
+    public bool IsPausedBySet { get; set; }
+
     /// <summary>True if an unfinished delete paused the schedule.</summary>
     public bool IsPausedByDelete { get; set; }
 

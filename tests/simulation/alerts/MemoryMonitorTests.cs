@@ -167,7 +167,7 @@ public sealed class MemoryMonitorTests : IDisposable
         Func<TRequest, ServerCallContext, Task<TResponse>> method, TRequest request)
     {
         var context = new VirtualCallContext("", "test", isPeer: false, [], CancellationToken.None);
-        context.GetHttpContext().Features.Set(new Caller(Principal.Administrator, "test") { SeesContents = true });
+        context.GetHttpContext().Features.Set(new Caller(Principal.Administrator, "test"));
         TResponse response = default!;
         _leader.Run(async () => response = await method(request, context));
         return response;

@@ -50,7 +50,7 @@ public sealed class LargeRequestTests : IDisposable
 
         Assert.InRange(_leader.Log.LongestEntry, 1, EntryBytesMax);
         Assert.Equal(ResultCode.Done, applied.Result.Code);
-        Assert.Equal(CommandSplitter.CountOf(command), applied.Result.Items.Length);
+        Assert.Equal(command.CountItems(), applied.Result.Items.Length);
         Assert.Equal(AnswersTo(command.GetType()), applied.Result.Items);
         Assert.Equal(command is AckRuns ? Limits.RunsPerGrant : 0, applied.Result.Rejected.Length);
     }
@@ -83,7 +83,7 @@ public sealed class LargeRequestTests : IDisposable
     [Fact]
     public void Pending_schedule_changes_use_bounded_memory()
     {
-        var put = CommandSplitter.Take(Largest[nameof(PutSchedules)], ..60);
+        var put = Largest[nameof(PutSchedules)].Slice(..60);
         var bytes = new Proposal(1, "test", put).Bytes;
         Assert.InRange(bytes, 3 << 20, 5 << 20);
         var taken = new List<Task>();

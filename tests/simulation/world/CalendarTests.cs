@@ -77,8 +77,10 @@ public sealed class CalendarTests
         Assert.Equal(("2026-12-26", "s"), (calendar.LastDate, Assert.Single(calendar.Schedules)));
         Assert.Equal(1, Assert.Single((await api.ListCalendarsAsync(new())).Calendars).ScheduleCount);
 
-        await api.DeleteSchedulesAsync(new() { Names = { "s" } });
-        await api.DeleteCalendarAsync(named);
+        Assert.True((await api.DeleteSchedulesAsync(new() { Names = { "s" } })).Results[0].Changed.Existed);
+        Assert.False((await api.DeleteSchedulesAsync(new() { Names = { "s" } })).Results[0].Changed.Existed);
+        Assert.True((await api.DeleteCalendarAsync(named)).Existed);
+        Assert.False((await api.DeleteCalendarAsync(named)).Existed);
         Assert.Equal("CALENDAR_NOT_FOUND", await ReasonOfAsync(api.GetCalendarAsync(named).ResponseAsync));
     });
 

@@ -93,7 +93,7 @@ public sealed class ManualScheduleTests
         Action<V1.ScheduleSpec>[] changes =
         [
             static spec => spec.Times.Manual = false, static spec => spec.Times.Cron.Add("@daily"),
-            static spec => spec.Times.FixedDelay = "1m", static spec => spec.Times.End = new() { Seconds = 1L << 31 },
+            static spec => spec.Times.End = new() { Seconds = 1L << 31 },
             static spec => spec.Policy.MaxRuns = 1, static spec => spec.Policy.PauseAfterFailures = 1,
             static spec => spec.Policy.Overlap = V1.Overlap.BufferOne,
             static spec => spec.Policy.LateAfter = new() { Seconds = 60 },

@@ -150,10 +150,5 @@ internal sealed partial class ClientActor
             await Task.Delay(hasWorkers ? Pause : TimeSpan.Zero, time);
             return hasWorkers && await TryDeleteAsync(isForced);
         }
-        catch (SchedException error) when (error.Reason == ErrorReasons.NamespaceNotFound)
-        {
-            // An earlier request succeeded, but its response was lost.
-            return true;
-        }
     }
 }

@@ -83,8 +83,6 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         UseStore(_store);
         Load();
         Log = new ModelLog(world.Raft, number - 1, process, this);
-        Runtime = NewRuntime();
-        Runtime.Failed += (error, _) => world.Fail(error);
         var self = new LocalNode(NewSettings(), Disk.Id, process.Clock, world.Loggers(process.Name));
         var alerts = new NodeAlerts(process.Name, process.Clock, self.Loggers.CreateLogger(WorldLogger.Alerts));
         _status = new NodeStatus(alerts, _diskState) { IsWaitingToJoin = !Disk.IsAdmitted };
@@ -93,10 +91,11 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         {
             Scheduler = process.Scheduler,
             Host = _host,
-            Runtime = Runtime,
             Readers = Checked(_records),
         };
         _reports = new NodeReportBuilder(self, _replica, _status, _peers, this);
+        Runtime = _replica.Runtime = NewRuntime();
+        Runtime.Failed += (error, _) => world.Fail(error);
         var leadershipTransfer = new LeadershipTransfer(self, alerts, _peers, this, _reports);
         var member = new LocalMember(
             self, _replica, _status, _peers, this, duplicates: null, _ => JoinAsync(), _ => world.Dismiss(this));
@@ -311,11 +310,9 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
         new LeaderOptions
         {
             Calendar = new ShortDayCalendar(),
-            IsDiskHung = () => _diskState.IsHung,
-            FindTime = () => InitialClusterTime.FindAsync(_replica, _peers, _reports),
-            AgreedTime = () => ClockMonitor.AgreedTime(Process.Clock, _peers),
-            OtherClocks = () => _peers.Others.Select(static link => link.Clock.OffsetTicks),
-            NextBulkStep = change => new BulkSearch(_replica).NextAsync(change),
+            Disk = new UnlimitedDisk(_diskState),
+            Clocks = new MemberClocks(_replica, _peers, _reports),
+            BulkSteps = new BulkSearch(_replica),
         },
         _world.Loggers(Process.Name).CreateLogger("shell"));
 
@@ -349,6 +346,16 @@ internal sealed partial class SchedNode : IModelReplica, IClusterLog, IDisposabl
             server, new PeerEndpoint(_replica, alerts, _reports, member, forwarded, cluster, output: null, raft: null));
         _world.Network.Listen(ApiOf(Number), new Listener(Process, server, IsPeer: false));
         _world.Network.Listen(AddressOf(Number).Peer.ToString(), new Listener(Process, server, IsPeer: true));
+    }
+
+    // Simulated disks hang, but never fill up.
+    private sealed class UnlimitedDisk(DiskState state) : IDiskStatus
+    {
+        public bool IsHung => state.IsHung;
+
+        public bool IsFull => false;
+
+        public bool NeedsCheckpoint => false;
     }
 
     private sealed record NodeState(byte[] Snapshot, ListStore Store, int Length);

@@ -127,7 +127,7 @@ public sealed class JsonFieldTests
         "ListQueues" => new ListQueuesResponse { Queues = { new Queue { Name = "q" } } },
         "PutQueue" or "PauseQueue" => new PutQueueResponse(),
         "PutNamespace" => new PutNamespaceResponse(),
-        "DeleteQueue" or "DeleteNamespace" => new Deletion { IsDone = true },
+        "DeleteQueue" or "DeleteNamespace" => new Deletion { IsDone = true, Existed = true },
         "GetCluster" => new Cluster(),
         "InitCluster" => new InitClusterResponse(),
         "RemoveMember" => new MemberChange { IsDone = true },

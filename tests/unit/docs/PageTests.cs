@@ -24,6 +24,24 @@ public sealed partial class PageTests
         where !target.Contains("://", StringComparison.Ordinal) && !Resolves(Resolve(page, target))
         select $"{page.Path}: {target}");
 
+    /// <summary>A path may omit its leading directories, as in <c>leases/AckHandler.cs</c>.</summary>
+    [Fact]
+    public void Every_path_in_a_design_page_exists()
+    {
+        var known = Repository.Files(".cs", ".md", ".proto", ".py", ".sh", ".mutant", ".razor", ".ts", ".mjs")
+            .Select(static path => $"/{path}/")
+            .ToArray();
+        AssertNone(
+            from page in Pages.Values
+            where Path.GetFileName(page.Path) == "DESIGN.md"
+                || page.Path is "docs/ARCHITECTURE.md" or "docs/testing.md"
+            from mention in SourcePath().Matches(page.Prose)
+            let path = mention.Groups["path"].Value.TrimEnd('/')
+            where !Path.Exists(Repository.Absolute(path))
+                && !known.Any(file => file.Contains($"/{path}/", StringComparison.Ordinal))
+            select $"{page.Path}: {path}");
+    }
+
     [Fact]
     public void Every_page_named_in_source_code_exists() => AssertNone(
         from path in Repository.Files(".cs", ".proto", ".py", ".js", ".ts", ".yml", ".yaml", ".service", ".props", "")
@@ -90,6 +108,13 @@ public sealed partial class PageTests
 
     [GeneratedRegex(@"\bdocs/[\w/-]+\.md(#[\w-]+)?")]
     private static partial Regex Mention();
+
+    // A code span that names a source file, or a path below one of the repository's top-level directories. An
+    // upper-case last part is a placeholder.
+    [GeneratedRegex(@"`(?<path>\w[\w./-]*\.(cs|md|proto|py|sh|mutant|razor|ts|mjs)"
+        + @"|(bench|cli|clients|deploy|docs|engine|jepsen-style|platform|raft|server|tests|wheel|wire)/[\w./-]*?)"
+        + "(/[A-Z]+)?`")]
+    private static partial Regex SourcePath();
 
     [GeneratedRegex("^#+ (?<text>.*)$", RegexOptions.Multiline)]
     private static partial Regex Heading();

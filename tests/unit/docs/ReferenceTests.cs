@@ -31,6 +31,14 @@ public sealed class ReferenceTests
     [Fact]
     public void The_routes_page_matches_the_descriptors() => Check("http-routes", RouteReference.Generate());
 
+    [Fact]
+    public void The_Python_routes_match_the_descriptors() => Golden.CheckFile(
+        Repository.Absolute("clients/python/src/schedclient/_routes.py"), ClientRoutes.GeneratePython());
+
+    [Fact]
+    public void The_TypeScript_routes_match_the_descriptors() => Golden.CheckFile(
+        Repository.Absolute("clients/node/src/routes.ts"), ClientRoutes.GenerateTypeScript());
+
     private static void Check(string name, ReferencePage page) =>
         Golden.CheckFile(Repository.Absolute($"docs/reference/{name}.md"), page.ToString());
 }

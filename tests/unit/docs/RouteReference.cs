@@ -27,7 +27,7 @@ internal static partial class RouteReference
         foreach (var service in PublicCalls.All.GroupBy(static method => method.Service))
         {
             page.Heading(2, service.Key.Name);
-            page.Table(["RPC", "Route", "Role", "Description"], service.Select(RowOf));
+            page.Table(["RPC", "Route", "Role", "Effect", "Description"], service.Select(RowOf));
         }
 
         return page;
@@ -36,13 +36,15 @@ internal static partial class RouteReference
     private static string[] RowOf(MethodDescriptor method)
     {
         var route = HttpRoute.All.SingleOrDefault(route => route.Call == method);
-        var access = method.GetOptions().GetExtension(AccessExtensions.Access);
+        var rpc = RpcOptions.Find(RpcOptions.PathOf(method))!;
+        var access = rpc.Access;
         return
         [
             $"`{method.Name}`",
             route is null ? "gRPC only" : $"`{route.Method} {route.Path}`",
             NameOf(access.RequiredRole) + (access.ClusterScoped ? " (cluster)" : "")
                 + (access.OwnerRole == Role.Unspecified ? "" : $"; owner: {NameOf(access.OwnerRole)}"),
+            rpc.IsReadOnly ? "read-only" : rpc.IsIdempotent ? "idempotent" : "non-idempotent",
             ReferencePage.Escape(DescriptionOf(method)),
         ];
     }

@@ -1,5 +1,6 @@
 using Google.Rpc;
 using Grpc.Core;
+using Sched.Server.Schedules;
 using Sched.V1;
 
 namespace Sched.Tests.Fakes;
@@ -11,15 +12,6 @@ internal sealed class FakeScheduleStore
     private readonly List<ScheduleChange> _changes = [];
 
     public IReadOnlyCollection<Schedule> All => _schedules.Values;
-
-    /// <summary>Whether a build that claims its schedule set is granted ownership.</summary>
-    public bool LetsDecide { get; set; } = true;
-
-    /// <summary>The state that an application stored with its schedule set.</summary>
-    public long[] Remembered { get; private set; } = [];
-
-    /// <summary>How many processes reported that they are stopping.</summary>
-    public int Goodbyes { get; private set; }
 
     /// <summary>The author of all changes.</summary>
     public string By { get; set; } = "anna@laptop (10.0.0.5)";
@@ -40,7 +32,7 @@ internal sealed class FakeScheduleStore
         "PauseSchedules" => Change(call, name => Move(
             name, ScheduleState.Paused, call.Request<ChangeSchedulesRequest>().Note)),
         "ResumeSchedules" => Change(call, name => Move(name, ScheduleState.Active)),
-        "ClaimScheduleSet" => Claim(call.Request<ClaimScheduleSetRequest>()),
+        "ApplyScheduleSet" => Apply(call.Request<ApplyScheduleSetRequest>()),
         "PutCalendar" => Put(call.Request<PutCalendarRequest>()),
         "GetCalendar" => Calendars.TryGetValue(call.Request<CalendarRequest>().Name, out var calendar)
             ? new CalendarInfo { Namespace = "default", Spec = calendar.Clone(), Etag = EtagOf(calendar) }
@@ -71,11 +63,48 @@ internal sealed class FakeScheduleStore
         return new PutCalendarResponse { Created = known is null, Unchanged = request.Calendar.Equals(known) };
     }
 
-    private ClaimScheduleSetResponse Claim(ClaimScheduleSetRequest request)
+    // Applies a file with the server's rules. A build is treated like a file that may adopt schedules.
+    private ApplyScheduleSetResponse Apply(ApplyScheduleSetRequest request)
     {
-        Remembered = request.State.Count > 0 ? [.. request.State] : Remembered;
-        Goodbyes += request.Stopping ? 1 : 0;
-        return new ClaimScheduleSetResponse { IsOwner = LetsDecide, State = { Remembered } };
+        var members = All.Where(schedule => schedule.Spec.Set == request.Set).ToList();
+        var response = new ApplyScheduleSetResponse
+        {
+            IsOwner = true,
+            Settled = true,
+            NextRequestDelay = new() { Seconds = 120 },
+            PreviousSize = members.Count,
+            Schedules = { request.Schedules.Select(declared => Apply(request, declared)) },
+        };
+        var declaredNames = request.Schedules.Select(static declared => declared.Name).Concat(request.Keep);
+        foreach (var member in members.ExceptBy(declaredNames, static schedule => schedule.Spec.Name))
+        {
+            var isPruned = request.Prune.Contains(member.Spec.Name);
+            if (isPruned || !request.Partial)
+            {
+                response.Schedules.Add(new AppliedSchedule
+                {
+                    Name = member.Spec.Name,
+                    Outcome = isPruned ? ApplyOutcome.Pruned : ApplyOutcome.Undeclared,
+                    Change = isPruned && !request.ValidateOnly ? Delete(member.Spec.Name).Changed.Change : "",
+                    WasPaused = member.State == ScheduleState.Paused,
+                });
+            }
+        }
+
+        return response;
+    }
+
+    private AppliedSchedule Apply(ApplyScheduleSetRequest request, ScheduleSpec declared)
+    {
+        var stored = _schedules.TryGetValue(declared.Name, out var there)
+            ? new StoredSchedule(there.Spec.Set, there.Etag, there.State)
+            : null;
+        var put = ScheduleSetRules.FindConflict(request, declared, stored) is { } conflict
+            ? new ScheduleResult { Error = conflict.ToItem() }
+            : Put(ScheduleSetRules.ToPut(request, declared, stored), request.ValidateOnly);
+        var result = new AppliedSchedule { Name = declared.Name };
+        ScheduleSetRules.SetResult(result, put, ScheduleSetRules.OutcomeOf(put));
+        return result;
     }
 
     private PutNamespaceResponse Create(string name)
@@ -89,7 +118,7 @@ internal sealed class FakeScheduleStore
 
     private ListSchedulesResponse List(ListSchedulesRequest request) => new()
     {
-        Schedules = { All.Where(schedule => request.Labels.All(schedule.Spec.Labels.Contains)) },
+        Schedules = { All.Where(schedule => ScheduleSetRules.MatchesLabels(schedule.Spec, request.Labels)) },
     };
 
     private ListScheduleChangesResponse List(ListScheduleChangesRequest request) => new()
@@ -140,7 +169,7 @@ internal sealed class FakeScheduleStore
     {
         _schedules.Remove(name, out var there);
         var change = WriteDown(name, ScheduleChangeKind.Delete, there, after: null);
-        return new ScheduleResult { Changed = new ChangedSchedule { Name = name, Change = change } };
+        return new ScheduleResult { Changed = new ChangedSchedule { Name = name, Change = change, Existed = true } };
     }
 
     private string WriteDown(string name, ScheduleChangeKind kind, Schedule? before, ScheduleSpec? after)

@@ -89,14 +89,7 @@ internal sealed class JobClient(
     public async Task DeleteScheduleAsync(string name, CancellationToken cancellationToken)
     {
         await WaitForNodeAsync(cancellationToken);
-        try
-        {
-            await client.Schedules.DeleteAsync(name, cancellationToken: cancellationToken);
-        }
-        catch (SchedException error) when (error.Reason == ErrorReasons.ScheduleNotFound)
-        {
-            // The call is idempotent, as it is in a transaction.
-        }
+        await client.Schedules.DeleteAsync(name, cancellationToken: cancellationToken);
     }
 
     public IOutboxWriter In(DbTransaction transaction)

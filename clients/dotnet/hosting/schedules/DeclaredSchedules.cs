@@ -5,18 +5,12 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Sched.Sdk;
-using Sched.V1;
-using ScheduleChangeKind = Sched.Sdk.ScheduleChangeKind;
-using SchedulePolicy = Sched.Sdk.SchedulePolicy;
-using ScheduleState = Sched.Sdk.ScheduleState;
 
 namespace Sched.Hosting;
 
 /// <summary>
-/// Keeps the cluster's schedules in sync with those declared in code, which form the application's schedule set. During
-/// a deployment, builds with different declarations may run simultaneously. Each build claims the set, and only the
-/// newest running build owns it and applies its schedules. A schedule that an operator deletes is not recreated until
-/// its declaration changes.
+/// Sends the schedules and queue limits that are declared in code to the cluster, as the application's schedule set.
+/// The cluster decides which build's declarations apply.
 /// </summary>
 internal sealed partial class DeclaredSchedules(
     JobCatalog catalog,
@@ -26,29 +20,18 @@ internal sealed partial class DeclaredSchedules(
     IHostEnvironment application,
     ILogger<DeclaredSchedules> logger)
 {
-    /// <summary>Marks schedules that were paused because the application no longer declares them.</summary>
-    private const string UndeclaredLabel = "sched/undeclared";
-
-    // How often the schedule set's owner renews its claim, which expires after ten minutes. Other builds retry more
-    // often, so that they take over soon after the owner shuts down.
-    private static readonly TimeSpan ClaimInterval = TimeSpan.FromMinutes(2);
-
-    private static readonly TimeSpan PauseAfterChange = TimeSpan.FromSeconds(10);
-
     private static readonly TimeSpan GoodbyeTimeout = TimeSpan.FromSeconds(2);
 
-    // The number of consecutive passes without a change after which reconciling stops. One pass is not enough, because
-    // an older build may still apply its schedules just after this build takes over.
-    private const int QuietLooks = 3;
-
-    private readonly ScheduleClient _schedules = client.Schedules;
     private readonly long _process = Random.Shared.NextInt64();
-    private readonly HashSet<string> _named = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _logged = new(StringComparer.Ordinal);
     private readonly TaskCompletionSource _limited = new();
 
     // The ID of this build. In development, every start gets a new ID, so that the process counts as the newest build
     // and takes over the schedule set even if the code was reverted.
     private readonly string _build = application.IsDevelopment() ? Guid.NewGuid().ToString("N") : BuildOf(catalog);
+
+    private V1.ApplyScheduleSetRequest? _request;
+    private bool _wasOwner = true;
 
     /// <summary>
     /// Completes when the declared queue limits are applied, or when another build turns out to own the schedule set.
@@ -58,39 +41,17 @@ internal sealed partial class DeclaredSchedules(
 
     private string Set => settings.Name ?? application.ApplicationName;
 
-    /// <summary>
-    /// Renews this build's claim on the schedule set while the application runs, and applies the declared schedules
-    /// whenever this build owns the set.
-    /// </summary>
+    /// <summary>Applies the schedule set repeatedly while the application runs, and then releases it.</summary>
     public async Task KeepAsync(TimeProvider time, CancellationToken cancellationToken)
     {
-        var (decided, quiet) = (true, 0);
         try
         {
             while (true)
             {
-                var claim = await ClaimAsync(NewClaim(), cancellationToken);
-                if (decided && !claim.IsOwner)
-                {
-                    Log.NewerBuild(logger, Set);
-                }
-
-                var applied = new AppliedSchedules(claim.State, _build);
-                decided = claim.IsOwner;
-                quiet = decided && applied.AreOfThisBuild ? quiet : 0;
-                if (!decided)
-                {
-                    _limited.TrySetResult();
-                }
-                else if (quiet < QuietLooks)
-                {
-                    quiet = await PutAsync(applied, cancellationToken) ? 0 : quiet + 1;
-                }
-
-                await Task.Delay(quiet < QuietLooks - 1 ? PauseAfterChange : ClaimInterval, time, cancellationToken);
+                await Task.Delay(await ApplyAsync(cancellationToken), time, cancellationToken);
             }
         }
-        catch (SchedException error) when (!error.IsTransient)
+        catch (Exception error) when (error is not (SchedException { IsTransient: true } or OperationCanceledException))
         {
             // Let the worker start: the API token may be allowed to run jobs but not to manage schedules. The caller
             // logs the error.
@@ -103,7 +64,43 @@ internal sealed partial class DeclaredSchedules(
         }
     }
 
-    private ClaimScheduleSetRequest NewClaim() => new()
+    /// <summary>Sends the declarations once, and logs the outcomes.</summary>
+    /// <returns>The delay before the next request.</returns>
+    public async Task<TimeSpan> ApplyAsync(CancellationToken cancellationToken)
+    {
+        _request ??= NewRequestWithDeclarations();
+        var response = await SendAsync(_request, cancellationToken);
+        _request.Settled = response.Settled;
+        _limited.TrySetResult();
+        LogResponse(response);
+        return response.NextRequestDelay.ToTimeSpan();
+    }
+
+    /// <summary>
+    /// Reports that this process is stopping. If it was the build's last process, any older build that is still running
+    /// can take over the set.
+    /// </summary>
+    private async Task UnregisterAsync()
+    {
+        var goodbye = NewRequest();
+        goodbye.Stopping = true;
+        using var limit = new CancellationTokenSource(GoodbyeTimeout);
+        try
+        {
+            await SendAsync(goodbye, limit.Token);
+        }
+        catch (Exception error) when (error is SchedException or OperationCanceledException)
+        {
+            // Ignore the failure, because the cluster counts the build as stopped after a timeout.
+        }
+    }
+
+    private async Task<V1.ApplyScheduleSetResponse> SendAsync(
+        V1.ApplyScheduleSetRequest request, CancellationToken cancellationToken) =>
+        await new V1.ScheduleService.ScheduleServiceClient(client.Invoker)
+            .ApplyScheduleSetAsync(request, cancellationToken: cancellationToken);
+
+    private V1.ApplyScheduleSetRequest NewRequest() => new()
     {
         Namespace = client.Namespace,
         Set = Set,
@@ -111,208 +108,15 @@ internal sealed partial class DeclaredSchedules(
         Process = _process,
     };
 
-    private async Task<ClaimScheduleSetResponse> ClaimAsync(
-        ClaimScheduleSetRequest claim, CancellationToken cancellationToken) =>
-        await new ScheduleService.ScheduleServiceClient(client.Invoker)
-            .ClaimScheduleSetAsync(claim, cancellationToken: cancellationToken);
-
-    /// <summary>
-    /// Releases this process's claim on the schedule set. If this was the build's last process, any older build that is
-    /// still running can take over the set.
-    /// </summary>
-    private async Task UnregisterAsync()
+    private V1.ApplyScheduleSetRequest NewRequestWithDeclarations()
     {
-        var goodbye = NewClaim();
-        goodbye.Stopping = true;
-        using var limit = new CancellationTokenSource(GoodbyeTimeout);
-        try
-        {
-            await ClaimAsync(goodbye, limit.Token);
-        }
-        catch (Exception error) when (error is SchedException or OperationCanceledException)
-        {
-            // Ignore the failure, because the claim expires after ten minutes anyway.
-        }
-    }
-
-    /// <summary>
-    /// Updates the cluster's schedules to match this build's declarations. A schedule that the cluster rejects is
-    /// logged and does not block the others.
-    /// </summary>
-    /// <returns>Whether anything had to be changed.</returns>
-    private async Task<bool> PutAsync(AppliedSchedules put, CancellationToken cancellationToken)
-    {
-        await PutQueuesAsync(cancellationToken);
-        _limited.TrySetResult();
         using var scope = scopes.CreateScope();
-        var declared = catalog.Entries.Where(static entry => entry.Times is not null)
-            .Select(entry => Read(entry, scope.ServiceProvider))
-            .ToDictionary(static schedule => schedule.Name, StringComparer.Ordinal);
-        var known = new Dictionary<string, ScheduleInfo>(StringComparer.Ordinal);
-        var label = new Dictionary<string, string> { [ScheduleRequest.SetLabel] = Set };
-        await foreach (var schedule in _schedules.ListAsync(label, cancellationToken: cancellationToken))
-        {
-            known.Add(schedule.Name, schedule);
-        }
-
-        var hasChanged = await PauseAsync(
-            [.. known.Values.Where(there => !declared.ContainsKey(there.Name))], cancellationToken);
-        foreach (var name in known.Keys.Where(declared.ContainsKey))
-        {
-            if (await IsSkippedAsync(known[name], cancellationToken))
-            {
-                await _schedules.ResumeAsync(name, cancellationToken: cancellationToken);
-            }
-        }
-
-        var deleted = new List<ScheduleRequest>();
-        foreach (var missing in declared.Values.Where(each => !known.ContainsKey(each.Name)).ToArray())
-        {
-            var wasPut = put.ContainsName(missing.Name)
-                ? put.Contains(missing)
-                : await HasDeleteInHistoryAsync(missing, cancellationToken);
-            if (wasPut && await IsDeletedAsync(missing.Name, cancellationToken))
-            {
-                declared.Remove(missing.Name);
-                deleted.Add(missing);
-            }
-        }
-
-        ScheduleRequest[] requests =
-        [
-            .. declared.Values.Select(schedule => schedule with
-            {
-                Etag = known.TryGetValue(schedule.Name, out var there) ? there.Etag : ScheduleRequest.NoEtag,
-            }),
-        ];
-        var results = await _schedules.PutManyAsync(requests, cancellationToken: cancellationToken);
-        foreach (var result in results)
-        {
-            hasChanged |= !result.IsUnchanged;
-            if (result.Error is { } error)
-            {
-                await SettleAsync(declared[result.Name], error, cancellationToken);
-            }
-        }
-
-        var accepted = results.Where(static result => result.Error is null).Select(result => declared[result.Name]);
-        if (put.Add(accepted.Concat(deleted)))
-        {
-            var claim = NewClaim();
-            claim.State.Add(put.Marks);
-            await ClaimAsync(claim, cancellationToken);
-        }
-
-        return hasChanged;
-    }
-
-    /// <summary>
-    /// Checks the change history for whether this schedule was deleted from this set, and whether its times are
-    /// unchanged since. This is a fallback for a missing AppliedSchedules entry, which is saved in a separate request
-    /// that may have failed or still be pending. The job template is not compared, because the server adds defaults to
-    /// it.
-    /// </summary>
-    private async Task<bool> HasDeleteInHistoryAsync(ScheduleRequest schedule, CancellationToken cancellationToken)
-    {
-        try
-        {
-            await using var changes = _schedules.ListChangesAsync(schedule.Name, cancellationToken)
-                .GetAsyncEnumerator(cancellationToken);
-            return await changes.MoveNextAsync()
-                && changes.Current is { Kind: ScheduleChangeKind.Delete, Before: { } before }
-                && before.Labels?.GetValueOrDefault(ScheduleRequest.SetLabel) == Set
-                && before.Times == schedule.Times;
-        }
-        catch (SchedException error) when (error.Reason is ErrorReasons.ScheduleNotFound
-            or ErrorReasons.PermissionDenied)
-        {
-            return false;
-        }
-    }
-
-    private async Task<bool> IsDeletedAsync(string name, CancellationToken cancellationToken)
-    {
-        try
-        {
-            // The schedule may have moved to another set instead of being deleted.
-            await _schedules.GetAsync(name, cancellationToken);
-            return false;
-        }
-        catch (SchedException error) when (error.Reason == ErrorReasons.ScheduleNotFound)
-        {
-            if (_named.Add(name))
-            {
-                Log.Deleted(logger, name);
-            }
-
-            return true;
-        }
-    }
-
-    /// <summary>Applies the declared queue limits, unless an operator or another application has set them.</summary>
-    private async Task PutQueuesAsync(CancellationToken cancellationToken)
-    {
-        foreach (var (name, options) in settings.Queues)
-        {
-            try
-            {
-                await client.Admin.DeclareQueueLimitsAsync(name, options.Limits, Set, cancellationToken);
-            }
-            catch (SchedException error) when (
-                error.Reason is ErrorReasons.PermissionDenied or ErrorReasons.QueueNotFound)
-            {
-                if (options.HasLimits && _named.Add($"queue {name}"))
-                {
-                    Log.OtherRules(logger, error.Message);
-                }
-            }
-        }
-    }
-
-    /// <summary>Pauses rather than deletes undeclared schedules, because they may still be needed.</summary>
-    private async Task<bool> PauseAsync(ScheduleInfo[] leftOut, CancellationToken cancellationToken)
-    {
-        var active = Array.FindAll(leftOut, static schedule => schedule.State == ScheduleState.Active);
-        foreach (var schedule in active)
-        {
-            // Set the label first. Otherwise a crash between the two steps would make the schedule look manually
-            // paused.
-            await _schedules.UpdateAsync(schedule.Name, old => old with
-            {
-                Labels = new Dictionary<string, string>(old.Labels ?? new Dictionary<string, string>())
-                {
-                    [UndeclaredLabel] = _build,
-                },
-            }, cancellationToken);
-            await _schedules.PauseAsync(
-                schedule.Name, "The application no longer has this schedule.", cancellationToken);
-            Log.LeftOut(logger, schedule.Name, Set);
-        }
-
-        return active.Length > 0;
-    }
-
-    /// <summary>
-    /// Handles an error from creating or updating a schedule. If the name is taken by a schedule that is not in any
-    /// set, such as a manually created one, the application adopts that schedule.
-    /// </summary>
-    private async Task SettleAsync(ScheduleRequest schedule, SchedException error, CancellationToken cancellationToken)
-    {
-        if (error.Reason != ErrorReasons.EtagMismatch)
-        {
-            Log.Rejected(logger, schedule.Name, error.Message);
-            return;
-        }
-
-        var there = (await _schedules.GetAsync(schedule.Name, cancellationToken)).Request;
-        if (there.Labels?.GetValueOrDefault(ScheduleRequest.SetLabel) is not { } set)
-        {
-            await _schedules.PutAsync(schedule with { Etag = there.Etag }, cancellationToken);
-        }
-        else if (set != Set)
-        {
-            Log.Rejected(logger, schedule.Name, $"it belongs to '{set}'. Give the job another name: [Job(\"NAME\")].");
-        }
+        var request = NewRequest();
+        request.Schedules.Add(catalog.Entries.Where(static entry => entry.Times is not null)
+            .Select(entry => Read(entry, scope.ServiceProvider).ToMessage()));
+        request.Queues.Add(settings.Queues.Select(
+            static queue => new V1.DeclaredQueue { Name = queue.Key, Limits = queue.Value.Limits.ToMessage() }));
+        return request;
     }
 
     private ScheduleRequest Read(JobEntry entry, IServiceProvider services) => new()
@@ -321,31 +125,39 @@ internal sealed partial class DeclaredSchedules(
         Times = entry.Times!,
         Job = settings.Change(null, entry.Kind.NewJob(settings.Queue), services),
         Policy = new SchedulePolicy { LateAfter = entry.LateAfter },
-        Labels = new Dictionary<string, string> { [ScheduleRequest.SetLabel] = Set },
     };
 
-    // Whether the application itself paused the schedule because it no longer declared it. Manually paused schedules
-    // must stay paused.
-    private async Task<bool> IsSkippedAsync(ScheduleInfo schedule, CancellationToken cancellationToken)
+    private void LogResponse(V1.ApplyScheduleSetResponse response)
     {
-        if (schedule.State != ScheduleState.Paused || schedule.Request.Labels?.ContainsKey(UndeclaredLabel) != true)
+        if (_wasOwner && !response.IsOwner)
         {
-            return false;
+            Log.NewerBuild(logger, Set);
         }
 
-        // The application pauses a schedule right after updating its label, so the last two changes must be a put
-        // followed by a pause. Any other history means that the pause was manual.
-        var changes = new List<ScheduleChangeKind>();
-        await foreach (var change in _schedules.ListChangesAsync(schedule.Name, cancellationToken))
+        _wasOwner = response.IsOwner;
+        foreach (var queue in response.RejectedQueues)
         {
-            changes.Add(change.Kind);
-            if (changes.Count == 2)
+            if (_logged.Add($"queue {queue.Name}"))
             {
-                break;
+                Log.OtherRules(logger, queue.Error.Message);
             }
         }
 
-        return changes is [ScheduleChangeKind.Pause, ScheduleChangeKind.Put];
+        foreach (var schedule in response.Schedules)
+        {
+            if (schedule.Outcome == V1.ApplyOutcome.Paused)
+            {
+                Log.LeftOut(logger, schedule.Name, Set);
+            }
+            else if (schedule.Outcome == V1.ApplyOutcome.StaysDeleted && _logged.Add($"deleted {schedule.Name}"))
+            {
+                Log.Deleted(logger, schedule.Name);
+            }
+            else if (schedule.Error is { } error && _logged.Add($"rejected {schedule.Name} {error.Reason}"))
+            {
+                Log.Rejected(logger, schedule.Name, error.Message);
+            }
+        }
     }
 
     // Hashes the module version IDs of the entry and handler assemblies into a build ID. Schedule names are included,

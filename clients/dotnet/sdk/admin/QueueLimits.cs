@@ -16,6 +16,10 @@ public sealed record QueueLimits
 
     /// <summary>The rate limit per <see cref="JobRequest.Key"/>. Default: no limit.</summary>
     public RateLimit? KeyRate { get; init; }
+
+    /// <summary>Converts the limits for a request through <see cref="SchedClient.Invoker"/>.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">A limit is less than 1.</exception>
+    public V1.QueueLimits ToMessage() => Messages.ToLimits(this);
 }
 
 /// <summary>

@@ -61,16 +61,15 @@ public sealed class CalendarClient
     /// <summary>Deletes a calendar that no schedule uses.</summary>
     /// <param name="name">The calendar's name.</param>
     /// <param name="cancellationToken">Cancels the request. The calendar may still be deleted.</param>
-    /// <exception cref="SchedException">
-    /// <see cref="ErrorReasons.CalendarNotFound"/>; <see cref="ErrorReasons.CalendarInUse"/>.
-    /// </exception>
-    public Task DeleteAsync(string name, CancellationToken cancellationToken = default)
+    /// <returns>False if there was no such calendar.</returns>
+    /// <exception cref="SchedException"><see cref="ErrorReasons.CalendarInUse"/>.</exception>
+    public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         var request = new V1.CalendarRequest { Namespace = _namespace, Name = name };
         return _core.CallAsync(
             (invoker, options) => new V1Schedules(invoker).DeleteCalendarAsync(request, options),
-            static response => response,
+            static response => response.Existed,
             cancellationToken);
     }
 

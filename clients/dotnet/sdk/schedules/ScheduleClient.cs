@@ -266,16 +266,13 @@ public sealed class ScheduleClient
     /// <param name="name">The schedule's name.</param>
     /// <param name="cancelRunning">Ask the handlers of running jobs to stop, too. Default: they finish.</param>
     /// <param name="cancellationToken">Cancels the request. The schedule may still be deleted.</param>
-    /// <exception cref="SchedException">
-    /// <see cref="ErrorReasons.ScheduleNotFound"/>: there is no such schedule, or an earlier attempt of this call
-    /// deleted it and its response was lost.
-    /// </exception>
+    /// <returns>The result; <see cref="ScheduleResult.Existed"/> is false if there was no such schedule.</returns>
     public Task<ScheduleResult> DeleteAsync(
         string name, bool cancelRunning = false, CancellationToken cancellationToken = default) =>
         RequestChunker.SingleAsync(DeleteManyAsync([name], cancelRunning, cancellationToken));
 
     /// <summary>
-    /// Deletes a schedule unless its name already has this version or a higher one. With a version, it succeeds even if
+    /// Deletes a schedule unless its name already has this version or a higher one. The version is recorded even if
     /// there is no such schedule, so that a delayed put with a lower version cannot create it.
     /// </summary>
     /// <param name="name">The schedule's name.</param>

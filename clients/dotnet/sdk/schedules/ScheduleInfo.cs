@@ -35,6 +35,15 @@ public sealed class ScheduleInfo(V1.Schedule message)
     public string PauseNote => Proto.PauseNote;
 
     /// <summary>
+    /// True if the schedule is paused because its application no longer declares it. It resumes when it is declared
+    /// again.
+    /// </summary>
+    public bool IsPausedBySet => Proto.PausedBySet;
+
+    /// <summary>The application build that wrote the definition; empty if another caller wrote it.</summary>
+    public string Build => Proto.Spec.Build;
+
+    /// <summary>
     /// Up to ten upcoming occurrences. List results include only one or two, without the local time and reason.
     /// </summary>
     public IReadOnlyList<UpcomingOccurrence> Next { get; } = Messages.ToNext(message.Next);

@@ -19,12 +19,6 @@ public sealed record ScheduleRequest
     /// <summary>Use this as the <see cref="Etag"/> to require that the schedule does not exist yet.</summary>
     public const string NoEtag = "none";
 
-    /// <summary>
-    /// The label that names the set to which a schedule belongs. A set is a group of schedules declared in one place,
-    /// such as a file for <c>schedctl apply</c> or an application's code.
-    /// </summary>
-    public const string SetLabel = "sched/set";
-
     /// <summary>The schedule's name, 1 to 100 characters without <c>/</c>, unique in the namespace.</summary>
     public required string Name
     {
@@ -46,6 +40,16 @@ public sealed record ScheduleRequest
     {
         get => Proto.Labels.AsReadOnly();
         init => Messages.Copy(value, Proto.Labels);
+    }
+
+    /// <summary>
+    /// The name of the schedule set that manages the schedule, up to 128 characters. A set is a group of schedules
+    /// declared in one place, such as a file for <c>schedctl apply</c> or an application's code. Default: none.
+    /// </summary>
+    public string? Set
+    {
+        get => Proto.Set.OrNull();
+        init => Proto.Set = value ?? "";
     }
 
     /// <summary>Instructions or a link for handling a failed run, up to 200 characters. Default: none.</summary>
@@ -141,7 +145,8 @@ public sealed record ScheduleRequest
         return request;
     }
 
-    internal V1.ScheduleSpec ToMessage()
+    /// <summary>Converts the definition for a request through <see cref="SchedClient.Invoker"/>.</summary>
+    public V1.ScheduleSpec ToMessage()
     {
         var message = Proto.Clone();
         message.Times = Times.Proto.Clone();
@@ -165,6 +170,9 @@ public sealed record ScheduleResult : IItemResult
 
     /// <summary>True if the schedule did not exist before.</summary>
     public bool IsCreated { get; init; }
+
+    /// <summary>For a delete: true if it deleted a schedule; false if there was none, or it is superseded.</summary>
+    public bool Existed { get; init; }
 
     /// <summary>
     /// True if nothing was changed, because the name already has this <see cref="ScheduleRequest.Version"/> or a higher

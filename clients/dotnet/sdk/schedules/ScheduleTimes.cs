@@ -73,20 +73,42 @@ public sealed record ScheduleTimes
     /// first run is due immediately, or at <see cref="Start"/>. It cannot be combined with other rules, excluded dates,
     /// jitter, or the policies for overlapping and missed runs. Default: none.
     /// </summary>
+    /// <exception cref="ArgumentException"><see cref="Manual"/> is set.</exception>
     public string? FixedDelay
     {
         get => Proto.FixedDelay.OrNull();
-        init => Proto.FixedDelay = value ?? "";
+        init
+        {
+            if (string.IsNullOrEmpty(value))
+            {
+                Proto.ClearFixedDelay();
+            }
+            else
+            {
+                Proto.FixedDelay = Manual ? throw TwoKinds(nameof(value)) : value;
+            }
+        }
     }
 
     /// <summary>
     /// Whether the schedule has no times, and runs only when it is triggered. Of the other timing properties and the
     /// policy, only the time zone, the concurrency limit and <see cref="Overlap.AllowAll"/> apply. Default: false.
     /// </summary>
+    /// <exception cref="ArgumentException"><see cref="FixedDelay"/> is set.</exception>
     public bool Manual
     {
         get => Proto.Manual;
-        init => Proto.Manual = value;
+        init
+        {
+            if (value)
+            {
+                Proto.Manual = FixedDelay is null ? value : throw TwoKinds(nameof(value));
+            }
+            else
+            {
+                Proto.ClearManual();
+            }
+        }
     }
 
     /// <summary>
@@ -192,6 +214,9 @@ public sealed record ScheduleTimes
         Proto = message,
         TimeZone = message.TimeZone.OrNull() ?? "UTC",
     };
+
+    private static ArgumentException TwoKinds(string parameter) =>
+        new("A schedule cannot be manual and have a fixed delay. Clear one before setting the other.", parameter);
 
     private static string TextOf(TimeSpan span) =>
         string.Create(CultureInfo.InvariantCulture, $"{span.Ticks / TimeSpan.TicksPerMillisecond}ms");

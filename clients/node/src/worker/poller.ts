@@ -84,7 +84,9 @@ export class Poller {
       held_leases: [...this.#running.keys()],
     };
     const path = `/v1/queues/${encodeURIComponent(this.#queue)}:poll`;
-    return transport.request("POST", path, { body, waitMs: WAIT_MS, retryMs: RETRY_MS });
+
+    // A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
+    return transport.request("POST", path, { body, waitMs: WAIT_MS, retryMs: RETRY_MS, alwaysRetry: true });
   }
 
   // A response permits a start only while it is fresh. If the process was blocked in the meantime, the job may already

@@ -76,9 +76,12 @@ class AsyncCalendars:
         """Returns the namespace's calendars by name, without their dates."""
         return [CalendarInfo._parse(each) for each in (await self._call("GET", "")).get("calendars", ())]
 
-    async def delete(self, name: str) -> None:
-        """Deletes a calendar. Raises ``SchedError`` with the reason CALENDAR_IN_USE while a schedule uses it."""
-        await self._call("POST", f"/{segment(name)}:delete", {})
+    async def delete(self, name: str) -> bool:
+        """Deletes a calendar, and returns whether it existed.
+
+        Raises ``SchedError`` with the reason CALENDAR_IN_USE while a schedule uses it.
+        """
+        return bool((await self._call("POST", f"/{segment(name)}:delete", {})).get("existed"))
 
     async def _call(self, method: str, path: str, body: Json | None = None) -> Json:
         return await _io.run(self._transport.call(method, f"/v1/calendars{path}", body))
@@ -102,6 +105,9 @@ class Calendars:
         """Returns the namespace's calendars by name, without their dates."""
         return _io.block_on(self._aio.list())
 
-    def delete(self, name: str) -> None:
-        """Deletes a calendar. Raises ``SchedError`` with the reason CALENDAR_IN_USE while a schedule uses it."""
-        _io.block_on(self._aio.delete(name))
+    def delete(self, name: str) -> bool:
+        """Deletes a calendar, and returns whether it existed.
+
+        Raises ``SchedError`` with the reason CALENDAR_IN_USE while a schedule uses it.
+        """
+        return _io.block_on(self._aio.delete(name))

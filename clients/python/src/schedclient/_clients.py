@@ -185,7 +185,7 @@ class Sched(_Client):
         return Batch(self._core, name)
 
     def call(self, method: str, path: str, body: object = None) -> dict[str, Any]:
-        """Sends any request in docs/reference/http-routes.md. It is retried, so it should be idempotent."""
+        """Sends any request in docs/reference/http-routes.md. Idempotent requests are retried."""
         return _io.block_on(self._core.transport.call(method, path, body))
 
 
@@ -257,5 +257,5 @@ class AsyncSched(_Client):
         return AsyncBatch(self._core, name)
 
     async def call(self, method: str, path: str, body: object = None) -> dict[str, Any]:
-        """Sends any request in docs/reference/http-routes.md. It is retried, so it should be idempotent."""
+        """Sends any request in docs/reference/http-routes.md. Idempotent requests are retried."""
         return await _io.run(self._core.transport.call(method, path, body))

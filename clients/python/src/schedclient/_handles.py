@@ -59,9 +59,8 @@ class _Handle(Generic[R_co]):
         return self.state
 
     async def _reschedule(self, due: datetime | str | None, delay: Duration | None) -> JobState:
-        # A repeated request could run a job again that has become DEAD since the first request.
         body = {"ids": [self.id], **check_options({"due": due, "delay": delay}, JobOptions)}
-        response = await self._core.transport.call("POST", "/v1/jobs:reschedule", body, idempotent=False)
+        response = await self._core.transport.call("POST", "/v1/jobs:reschedule", body)
         self.state = JobState(response["results"][0]["changed"]["state"])
         return self.state
 

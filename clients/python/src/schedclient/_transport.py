@@ -4,6 +4,7 @@ import asyncio
 import json
 import os
 import random
+import re
 import secrets
 import ssl
 import time
@@ -21,6 +22,7 @@ from ._codec import encode_request
 from ._errors import RESOURCE_EXHAUSTED, UNAVAILABLE, UNKNOWN, SchedError, error_from_json
 from ._io import io_thread
 from ._models import Json
+from ._routes import NON_IDEMPOTENT_ROUTES
 
 T = TypeVar("T")
 
@@ -86,7 +88,7 @@ class Transport:
         *,
         timeout: float | None = None,
         wait: float = 0,
-        idempotent: bool = True,
+        always_retry: bool = False,
         may_retry: Callable[[], bool] = lambda: True,
     ) -> Json:
         """Sends a request. Transient failures are retried on the next node until the timeout.
@@ -94,7 +96,7 @@ class Transport:
         Args:
             body: A JSON value, or encoded JSON.
             wait: How long the cluster may hold the request, in seconds.
-            idempotent: False if the request must not be repeated after a lost response.
+            always_retry: Repeats the request after a lost response even if its route is not idempotent.
             may_retry: Is checked just before each retry.
         """
         deadline = time.monotonic() + (self.timeout if timeout is None else timeout)
@@ -102,6 +104,7 @@ class Transport:
 
         # All attempts have the same call ID, so that the cluster can recognize a change made by an earlier attempt.
         headers = self._headers() | {"sched-call": str(secrets.randbits(62))}
+        idempotent = always_retry or _is_idempotent(method, path)
         failures = 0
         while True:
             node = self._node
@@ -251,6 +254,11 @@ def _check_url(url: Any) -> str:
 def _unexpected_response(node: _Node, status: int) -> SchedError:
     message = f"{node.url} returned HTTP {status} without an API response. Is this a node's API URL?"
     return SchedError(message, code=_CODES.get(status, UNKNOWN))
+
+
+def _is_idempotent(method: str, path: str) -> bool:
+    request = f"{method.upper()} {path.partition('?')[0]}"
+    return not any(re.fullmatch(route, request) for route in NON_IDEMPOTENT_ROUTES)
 
 
 def _was_not_applied(error: SchedError) -> bool:

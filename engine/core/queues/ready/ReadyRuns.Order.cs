@@ -57,7 +57,7 @@ internal sealed partial class ReadyRuns
 
     /// <summary>Whether a run would block its key by finishing in this state.</summary>
     public bool WouldBlock(long seq, RunState state) =>
-        state is RunState.Dead or RunState.Unknown && TryFindHead(seq, out var slot) && _orders.Peek(slot).HasStarted
+        state.IsFinalFailure() && TryFindHead(seq, out var slot) && _orders.Peek(slot).HasStarted
         && queues[_orders.Peek(slot).Queue].Ordering == KeyOrdering.Block;
 
     /// <summary>Records that a run was leased, or that a finished run was requeued.</summary>

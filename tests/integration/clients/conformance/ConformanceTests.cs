@@ -193,7 +193,7 @@ public sealed partial class ConformanceTests(ConformanceCluster cluster) : IClas
         var run = await cluster.Observer.Schedules.TriggerAsync(spec.Name, cancellationToken: Stop);
 
         Assert.Equal(("0 4 1 1 *", "Europe/Berlin"), (Assert.Single(spec.Times.Cron), spec.Times.TimeZone));
-        Assert.Equal(client, spec.Labels["sched/set"]);
+        Assert.Equal(client, spec.Set);
         Assert.Equal(JobState.Succeeded, (await FinishedAsync(run.Id)).State);
         await driver.WaitForRunAsync(run.Id);
     }

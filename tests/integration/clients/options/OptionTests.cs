@@ -35,10 +35,11 @@ public sealed class OptionTests(OneNode node)
     public Task Every_schedule_option_is_stored_or_rejected(string place) =>
         CheckAsync(OfSchedules.Single(each => each.Name == place), ScheduleOptionCases.All, Requested);
 
-    // Checking the schedule cases is enough, because they include all the job cases.
+    // Checking the schedule cases is enough, because they include all the job cases. ScheduleSetTests covers the
+    // fields that ApplyScheduleSet fills in.
     [Fact]
     public void Every_protocol_field_has_a_case() => Assert.Equal(
-        PathsOf(V1.ScheduleSpec.Descriptor).Order(),
+        PathsOf(V1.ScheduleSpec.Descriptor).Except(["set", "build"]).Order(),
         ScheduleOptionCases.All.Where(static option => !option.IsInvalid).Select(static option => option.Path).Order());
 
     [Fact]

@@ -97,25 +97,13 @@ public sealed class LibraryTests
     }
 
     [Fact]
-    public async Task A_deleted_schedule_without_a_remembered_definition_is_not_recreated()
+    public async Task A_second_process_does_not_recreate_a_deleted_schedule()
     {
         await using var sched = await StartAsync();
-        var (client, node) =
-            (sched.Services.GetRequiredService<SchedClient>(), sched.Services.GetRequiredService<TestNode>());
-        var declared = await client.Schedules.GetAsync("report-stats", Cancelled);
-        var set = declared.Request.Labels![ScheduleRequest.SetLabel];
-        await node.WhenAsync(engine => engine.Schedules.StateOfSet("default", set).Length > 0);
-        await client.Schedules.DeleteAsync("report-stats", cancellationToken: Cancelled);
+        var client = sched.Services.GetRequiredService<SchedClient>();
+        Assert.True((await client.Schedules.DeleteAsync("report-stats", cancellationToken: Cancelled)).Existed);
 
-        // Overwrite the schedule set's saved state, to simulate a lost update from the application.
-        await new V1.ScheduleService.ScheduleServiceClient(client.Invoker).ClaimScheduleSetAsync(
-            new() { Set = set, Build = "other", Stopping = true, State = { 1 } }, cancellationToken: Cancelled);
-        using var stop = new CancellationTokenSource();
-        var secondProcess = ActivatorUtilities.CreateInstance<Hosting.DeclaredSchedules>(sched.Services)
-            .KeepAsync(TimeProvider.System, stop.Token);
-        await node.WhenAsync(engine => engine.Schedules.StateOfSet("default", set).Length > 1);
-        await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<Exception>(() => secondProcess);
+        await ActivatorUtilities.CreateInstance<Hosting.DeclaredSchedules>(sched.Services).ApplyAsync(Cancelled);
 
         var error = await Assert.ThrowsAsync<SchedException>(
             () => client.Schedules.GetAsync("report-stats", Cancelled));

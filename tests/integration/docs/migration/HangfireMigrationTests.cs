@@ -22,7 +22,7 @@ public sealed class HangfireMigrationTests
             Name = "cleanup",
             Times = ScheduleTimes.Daily(new TimeOnly(3, 0), "UTC"),
             Job = new JobRequest { Type = "shell" },
-            Labels = new Dictionary<string, string> { [ScheduleRequest.SetLabel] = "ops" },
+            Set = "ops",
         };
         await rig.Client.Schedules.PutAsync(other, Cancelled);
         var migration = rig.NewHangfireMigration();

@@ -3,7 +3,7 @@ using Sched.Tests.Nodes;
 
 namespace Sched.Tests.Integration.Store;
 
-/// <summary>Runs tests/store-victim, a program that writes to a store until the test kills it.</summary>
+/// <summary>Runs tests/programs/store-victim, a program that writes to a store until the test kills it.</summary>
 internal sealed class CrashTargetProcess(string directory) : IDisposable
 {
     private readonly RunningProgram _program = new(

@@ -10,7 +10,7 @@ namespace Sched.Tests.Integration.Raft;
 /// <summary>A test cluster node that can be restarted on the same directory.</summary>
 internal sealed class TestNode(
     string directory, ClusterMember self, IReadOnlyList<ClusterMember> members, ClusterSettings settings)
-    : IAsyncDisposable
+    : IRaftHost, IPeerDirectory, ICheckpointObserver, IAsyncDisposable
 {
     private int _diskQuestions;
 
@@ -81,6 +81,19 @@ internal sealed class TestNode(
 
     public bool IsLeading => IsUp && Node.LeaderTerm >= 0;
 
+    bool IRaftHost.IsDiskHung
+    {
+        get
+        {
+            Interlocked.Increment(ref _diskQuestions);
+            return IsDiskHung;
+        }
+    }
+
+    long IRaftHost.AvailableDiskBytes => Space;
+
+    Guid? IPeerDirectory.ClusterId => null;
+
     public async Task StartAsync()
     {
         History = new RecordingState(directory);
@@ -128,22 +141,29 @@ internal sealed class TestNode(
         Tls = Tls,
         Applier = History,
         Parts = [History],
-        Digest = () => BitConverter.GetBytes(History.Digest),
         Files = Files,
         FilesAddress = directory,
         Checkpoints = settings.Checkpoints,
-        CheckpointEnded = Checkpoints.Enqueue,
-        Space = () => Space,
-        IsSavedByOthers = _ => IsSavedByOthers,
+        CheckpointObserver = this,
+        Host = this,
+        Peers = this,
         ElectionTimeoutLowerMs = settings.ElectionTimeoutMs,
         ElectionTimeoutUpperMs = settings.ElectionTimeoutMs * 2,
-        Exit = (_, code) => Exits.Enqueue(code),
-        IsDiskHung = () =>
-        {
-            Interlocked.Increment(ref _diskQuestions);
-            return IsDiskHung;
-        },
         Hooks = Hooks,
         Loggers = settings.Loggers,
     };
+
+    void IRaftHost.ExitProcess(string reason, int exitCode) => Exits.Enqueue(exitCode);
+
+    bool IPeerDirectory.IsExpected(PeerCertificate certificate) => true;
+
+    bool IPeerDirectory.IsSavedByOthers(long index) => IsSavedByOthers;
+
+    ReadOnlyMemory<byte> ICheckpointObserver.ReadDigest() => BitConverter.GetBytes(History.Digest);
+
+    void ICheckpointObserver.OnCheckpointEnded(Exception? failure) => Checkpoints.Enqueue(failure);
+
+    void ICheckpointObserver.OnScrubEnded(string? corruption)
+    {
+    }
 }

@@ -34,18 +34,20 @@ public sealed class OvertakenAuthorizationTests : IAsyncDisposable
     }
 
     [Theory]
-    [InlineData("POST /v1/schedules:delete", "{'names': ['s']}")]
-    [InlineData("POST /v1/schedules:pause", "{'names': ['s']}")]
-    [InlineData("POST /v1/schedules", $"{{'schedules': {{'name': 's', 'manual': true, 'job': {Plain}}}}}")]
+    [InlineData("POST /v1/schedules:delete", "{'names': ['s']}", "")]
+    [InlineData("POST /v1/schedules:pause", "{'names': ['s']}", "SCHEDULE_NOT_FOUND")]
+    [InlineData(
+        "POST /v1/schedules", $"{{'schedules': {{'name': 's', 'manual': true, 'job': {Plain}}}}}",
+        "SCHEDULE_NOT_FOUND")]
     public async Task An_application_does_not_change_a_schedule_that_is_created_after_the_check(
-        string route, string json)
+        string route, string json, string expected)
     {
         var (attacker, owner) = await CallersAsync(Role.App);
 
         var reason = await _node.OvertakeAsync(
             () => PutAsync(owner, Command), () => attacker.ReasonAsync(route, json));
 
-        Assert.Equal("SCHEDULE_NOT_FOUND", reason);
+        Assert.Equal(expected, reason);
         Assert.Single((await owner.MustAsync("GET /v1/schedules:changes?name=s"))["changes"]!.AsArray());
     }
 

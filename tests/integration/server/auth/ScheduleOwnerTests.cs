@@ -22,6 +22,26 @@ public sealed class ScheduleOwnerTests(AuthCluster cluster) : IClassFixture<Auth
     }
 
     [Fact]
+    public async Task An_application_cannot_take_over_or_prune_an_operators_schedule()
+    {
+        using var app = await ConnectAsync("prune", V1.Role.App);
+        using var operate = await ConnectAsync("prune", V1.Role.Operate);
+        var service = new V1.ScheduleService.ScheduleServiceClient(app.Invoker);
+        await operate.Schedules.PutAsync(InSet(Schedule("guarded"), "guarded"), Stop);
+        var spec = new V1.ScheduleSpec { Name = "guarded", Times = new() { Manual = true } };
+        spec.Job = new() { Type = "t" };
+
+        var taken = await service.ApplyScheduleSetAsync(
+            new() { Set = "own", Build = "1", TakeOver = true, Schedules = { spec } }, cancellationToken: Stop);
+        var pruned = await service.ApplyScheduleSetAsync(
+            new() { Set = "guarded", Prune = { "guarded" } }, cancellationToken: Stop);
+
+        Assert.Equal(ErrorReasons.ScheduleNotFound, Assert.Single(taken.Schedules).Error.Reason);
+        Assert.Equal((0, 0), (pruned.Schedules.Count, pruned.PreviousSize));
+        Assert.Equal("guarded", (await operate.Schedules.GetAsync("guarded", Stop)).Request.Set);
+    }
+
+    [Fact]
     public async Task An_application_keeps_its_set_when_its_role_is_reduced()
     {
         using var before = await ConnectAsync("reduced", V1.Role.Operate);
@@ -98,12 +118,11 @@ public sealed class ScheduleOwnerTests(AuthCluster cluster) : IClassFixture<Auth
         Job = new() { Type = "t", Payload = "secret"u8.ToArray() },
     };
 
-    private static ScheduleRequest InSet(ScheduleRequest schedule, string set) =>
-        schedule with { Labels = new Dictionary<string, string> { [ScheduleRequest.SetLabel] = set } };
+    private static ScheduleRequest InSet(ScheduleRequest schedule, string set) => schedule with { Set = set };
 
     private static async Task ClaimAsync(SchedClient client, string set) =>
         await new V1.ScheduleService.ScheduleServiceClient(client.Invoker)
-            .ClaimScheduleSetAsync(new() { Set = set, Build = "1" }, cancellationToken: Stop);
+            .ApplyScheduleSetAsync(new() { Set = set, Build = "1" }, cancellationToken: Stop);
 
     private static ValueTask<List<ScheduleInfo>> ListAsync(SchedClient client) =>
         client.Schedules.ListAsync(cancellationToken: Stop).ToListAsync(Stop);

@@ -165,7 +165,7 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
             Name = "nightly",
             Times = new ScheduleTimes { Cron = ["0 3 * * *"] },
             Job = new JobRequest { Type = "report" },
-            Labels = new Dictionary<string, string> { [ScheduleRequest.SetLabel] = "Shop" },
+            Set = "Shop",
         };
         await shop.Schedules.PutAsync(schedule, Stop);
 
@@ -244,10 +244,10 @@ public sealed class TokenTests(AuthCluster cluster) : IClassFixture<AuthCluster>
             await ReasonAsync(() => shop.Admin.DeclareQueueLimitsAsync("pay", limits, "OneQueue", Stop)));
     }
 
-    private static async Task<V1.ClaimScheduleSetResponse> ClaimAsync(
+    private static async Task<V1.ApplyScheduleSetResponse> ClaimAsync(
         SchedClient client, string build, string set = "Shop") =>
         await new V1.ScheduleService.ScheduleServiceClient(client.Invoker)
-            .ClaimScheduleSetAsync(new() { Namespace = AuthCluster.Shop, Set = set, Build = build });
+            .ApplyScheduleSetAsync(new() { Namespace = AuthCluster.Shop, Set = set, Build = build });
 
     [Fact]
     public async Task The_backup_role_is_sufficient_for_a_backup()

@@ -81,7 +81,7 @@ internal static class HttpExamples
         ("RevertSchedules", """{"namespace": "shop", "schedules": {"name": "report", "revision": "none"}}"""),
         ("UndoScheduleChanges", """{"namespace": "shop", "changes": "none"}"""),
         ("DeleteSchedules", """{"namespace": "shop", "names": "report", "cancel_running": true}"""),
-        ("ClaimScheduleSet", """{"namespace": "shop", "set": "app", "build": "b1"}"""),
+        ("ApplyScheduleSet", """{"namespace": "shop", "set": "app", "build": "b1"}"""),
         ("PauseQueue", """{"namespace": "shop", "name": "other", "note": "for a test"}"""),
         ("ResumeQueue", """{"namespace": "shop", "name": "other"}"""),
         ("GetQueueOrdering", """{"namespace": "shop", "name": "other"}"""),

@@ -127,7 +127,7 @@ public sealed class ScheduleUndoTests
         var deleted = Assert.Single((await cluster[0].Repeating(4).DeleteAsync("report")).Results);
         Assert.Equal(deleted, Assert.Single((await cluster[1].Repeating(4).DeleteAsync("report")).Results));
         var other = Assert.Single((await cluster[1].Repeating(5).DeleteAsync("report")).Results);
-        Assert.Equal("SCHEDULE_NOT_FOUND", other.Error.Reason);
+        Assert.Equal((true, false, ""), (deleted.Changed.Existed, other.Changed.Existed, other.Changed.Change));
     }
 
     private static Task<ScheduleResult> PutAsync(ScheddNode node, string cron) =>

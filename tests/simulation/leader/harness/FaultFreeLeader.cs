@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -13,7 +14,7 @@ using Xunit;
 namespace Sched.Tests.Simulation.Leader;
 
 /// <summary>The leader on a fault-free log, for testing which worker gets which job and when.</summary>
-internal sealed class FaultFreeLeader : IDisposable
+internal sealed class FaultFreeLeader : IDiskStatus, IMemberClocks, IDisposable
 {
     private static readonly TimeSpan LongestRun = TimeSpan.FromSeconds(50);
 
@@ -40,11 +41,10 @@ internal sealed class FaultFreeLeader : IDisposable
             new LeaderOptions
             {
                 Calendar = calendar,
-                NextBulkStep = nextBulkStep,
-                LevelAtStart = () => level ?? FeatureLevels.Newest,
-                IsDiskHung = () => IsDiskHung,
-                IsFull = () => TakeFault() is { } fault ? throw fault : IsFull,
-                AgreedTime = () => new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ClocksAhead.Ticks),
+                BulkSteps = nextBulkStep is null ? null : new ScriptedBulkSteps(nextBulkStep),
+                Bootstrap = level is { } initial ? new LevelBootstrap(initial) : null,
+                Disk = this,
+                Clocks = this,
             },
             NullLogger.Instance);
         Runtime.Failed += (error, _) => Failures.Add(error);
@@ -82,6 +82,21 @@ internal sealed class FaultFreeLeader : IDisposable
         add => _host.Applied += value;
         remove => _host.Applied -= value;
     }
+
+    bool IDiskStatus.IsHung => IsDiskHung;
+
+    [SuppressMessage("Design", "CA1065", Justification = "Injects a fault into the leader.")]
+    bool IDiskStatus.IsFull => TakeFault() is { } fault ? throw fault : IsFull;
+
+    bool IDiskStatus.NeedsCheckpoint => false;
+
+    ClockReading? IMemberClocks.AgreedTime =>
+        new ClockReading(Time.WallOffsetTicks() - Time.WallOffset.Ticks + ClocksAhead.Ticks);
+
+    IEnumerable<long?> IMemberClocks.PeerOffsetTicks => [];
+
+    Task<ClusterTime?> IMemberClocks.FindInitialTimeAsync() =>
+        Task.FromResult<ClusterTime?>(new ClusterTime(0, Time.WallOffsetTicks(), 0));
 
     public T Read<T>(Func<JobEngine, T> read) => _host.Read(read);
 
@@ -226,5 +241,19 @@ internal sealed class FaultFreeLeader : IDisposable
             Assert.True(Time.Elapsed < _end, "Sessions expire from here on: nobody keeps them alive.");
             Assert.True(_scheduler.RunOne() || Time.RunNext(), "Nothing will ever happen again.");
         }
+    }
+
+    private sealed class ScriptedBulkSteps(Func<BulkView, Task<BulkStep>> next) : IBulkStepSource
+    {
+        public Task<BulkStep> NextAsync(BulkView change) => next(change);
+    }
+
+    private sealed class LevelBootstrap(int level) : IClusterBootstrap
+    {
+        public Guid ClusterId { get; } = new("00000000-0000-0000-0000-000000000001");
+
+        public int FeatureLevel => level;
+
+        public CreateToken? CreateFirstToken() => null;
     }
 }

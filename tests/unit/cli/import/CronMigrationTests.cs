@@ -194,7 +194,7 @@ public sealed class CronMigrationTests
     {
         await _host.RunAsync("migrate --yes");
         Assert.All(_host.Schedules, static schedule =>
-            Assert.StartsWith("cron-", schedule.Spec.Labels["sched/set"], StringComparison.Ordinal));
+            Assert.StartsWith("cron-", schedule.Spec.Set, StringComparison.Ordinal));
         var import = new Terminal { Input = $"{_host.Crontab}0 5 * * * b\n" };
         await import.RunAsync("import crontab - --timezone UTC --user anna");
         Assert.Contains("shell_command: b\n", import.Out, StringComparison.Ordinal);

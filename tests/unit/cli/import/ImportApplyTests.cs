@@ -25,7 +25,7 @@ public sealed class ImportApplyTests
             _store.All.Select(static schedule => schedule.Spec.Job.Queue).Order());
         Assert.All(_store.All, static schedule =>
         {
-            Assert.Equal(schedule.Spec.Job.Queue, schedule.Spec.Labels["sched/set"]);
+            Assert.Equal(schedule.Spec.Job.Queue, schedule.Spec.Set);
             var host = schedule.Spec.Job.Queue[..4];
             Assert.StartsWith($"{host}-backup.sh-", schedule.Spec.Name, StringComparison.Ordinal);
         });
@@ -134,10 +134,10 @@ public sealed class ImportApplyTests
         Golden.Check(rejected, data);
         var foreseen = await ApplyAsync($"set: mine\n{Schedule}", "--dry-run", 1);
         Assert.Contains("OWNED_BY_OTHER_SET", foreseen, StringComparison.Ordinal);
-        Assert.NotEqual("mine", Assert.Single(_store.All).Spec.Labels.GetValueOrDefault("sched/set"));
+        Assert.NotEqual("mine", Assert.Single(_store.All).Spec.Set);
 
         await ApplyAsync($"set: mine\n{Schedule}", "--take-over");
-        Assert.Equal("mine", Assert.Single(_store.All).Spec.Labels["sched/set"]);
+        Assert.Equal("mine", Assert.Single(_store.All).Spec.Set);
     }
 
     [Fact]
@@ -146,27 +146,6 @@ public sealed class ImportApplyTests
         await ApplyAsync("{name: a, every: 5m, job: {type: t}}");
         await ApplyAsync("{name: a, every: 6m, job: {type: t}}");
         Assert.Equal("6m", Assert.Single(_store.All).Spec.Times.Every.Single());
-    }
-
-    // An edit would leave the schedule with the application that created it: see ScheduleOwnerTests.
-    [Theory]
-    [InlineData("set: mine\n", true)]
-    [InlineData("", false)]
-    public async Task A_file_edits_a_schedule_of_its_set_and_replaces_one_without_a_set(string set, bool hasEtag)
-    {
-        await ApplyAsync(set + "schedules: [{name: a, every: 5m, job: {type: t}}]");
-        var terminal = new Terminal { Input = set + "schedules: [{name: a, every: 6m, job: {type: t}}]" };
-        var calls = new List<FakeCall>();
-        terminal.Cluster.Serve = call =>
-        {
-            calls.Add(call);
-            return _store.Serve(call);
-        };
-
-        Assert.Equal(0, await terminal.RunAsync("apply -f -"));
-
-        var put = calls.Last(static call => call.Method == "PutSchedules");
-        Assert.Equal(hasEtag, put.Request<V1.PutSchedulesRequest>().Schedules[0].Etag.Length > 0);
     }
 
     [Fact]

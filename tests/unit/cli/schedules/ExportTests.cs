@@ -94,9 +94,9 @@ public sealed class ExportTests
         Assert.Equal(6, changes.Length);
         Assert.All(changes, change => Assert.Contains("\"result\":\"unchanged\"", change, StringComparison.Ordinal));
 
-        // The sample covers every field except "paused", which depends on the current state.
+        // The sample covers every field except "paused", which depends on the current state, and the output "build".
         Assert.All(
-            JsonShape.Of(ScheduleSpec.Descriptor).Names.Except(["paused", "times", "policy"]),
+            JsonShape.Of(ScheduleSpec.Descriptor).Names.Except(["paused", "build", "times", "policy"]),
             key => Assert.Contains($" {key}:", exported, StringComparison.Ordinal));
         Assert.Contains("      command: [\"/bin/sh\", \"-c\", \"echo", exported, StringComparison.Ordinal);
         Assert.Contains("      user: deploy", exported, StringComparison.Ordinal);

@@ -82,10 +82,10 @@ public sealed class ManifestTests
     }
 
     [Fact]
-    public void A_label_that_contradicts_the_set_is_rejected() => MessageAssert.Mentions(
+    public void A_schedule_that_contradicts_the_files_set_is_rejected() => MessageAssert.Mentions(
         Assert.Throws<UsageException>(static () => ManifestFile.Read(
-            "{set: a, schedules: [{name: s, every: 1h, job: {type: t}, labels: {sched/set: b}}]}", "n")).Message,
-        "sched/set: b|'set'");
+            "{set: a, schedules: [{name: s, every: 1h, job: {type: t}, set: b}]}", "n")).Message,
+        "set: b|'set'");
 
     [Fact]
     public void A_small_file_cannot_exhaust_memory()

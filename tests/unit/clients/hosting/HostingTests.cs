@@ -245,7 +245,6 @@ public sealed class HostingTests
     [Fact]
     public void The_worker_starts_only_after_its_queue_limit_is_set()
     {
-        var store = new FakeScheduleStore();
         using var application = new FakeApplication(
             new JobCatalog().Add<Quitter>(), null, static sched =>
                 sched.Queues["default"] = new() { MaxConcurrency = 1 });
@@ -257,13 +256,9 @@ public sealed class HostingTests
         var limit = 0;
         application.Cluster.Serve = call =>
         {
-            if (!call.Method.EndsWith("PutQueue", StringComparison.Ordinal))
-            {
-                return store.Serve(call);
-            }
-
-            limit = call.Request<PutQueueRequest>().Limits.MaxConcurrency;
-            return new PutQueueResponse();
+            var queues = call.Request<ApplyScheduleSetRequest>().Queues;
+            limit = queues.Count > 0 ? queues.Single().Limits.MaxConcurrency : limit;
+            return new ApplyScheduleSetResponse { IsOwner = true, NextRequestDelay = new() { Seconds = 10 } };
         };
         application.PassUntil(() => application.Cluster.HasStream);
         Assert.Equal(1, limit);

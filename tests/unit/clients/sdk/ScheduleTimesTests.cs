@@ -24,6 +24,14 @@ public sealed class ScheduleTimesTests
         { ScheduleTimes.Monthly(null, Morning), "2026-03-31T09:30:15Z", "2026-04-30T09:30:15Z" },
     };
 
+    [Fact]
+    public void A_schedule_cannot_be_manual_and_have_a_fixed_delay()
+    {
+        Assert.Throws<ArgumentException>(static () => new ScheduleTimes { Manual = true, FixedDelay = "1m" });
+        Assert.Throws<ArgumentException>(static () => new ScheduleTimes { FixedDelay = "1m", Manual = true });
+        Assert.Equal("1m", new ScheduleTimes { FixedDelay = "1m", Manual = false }.FixedDelay);
+    }
+
     [Theory]
     [MemberData(nameof(Forms))]
     public void Short_forms_fire_as_documented(ScheduleTimes times, string first, string second)

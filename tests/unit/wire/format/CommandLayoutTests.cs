@@ -29,13 +29,14 @@ public sealed class CommandLayoutTests
     public void Each_command_of_the_engine_has_a_tag_a_generator_and_a_sample()
     {
         var commands = typeof(Command).Assembly.GetTypes()
-            .Where(type => type.IsSubclassOf(typeof(Command))).ToHashSet();
+            .Where(type => type.IsSubclassOf(typeof(Command)) && !type.IsAbstract).ToHashSet();
 
         Assert.Equal(
             commands, FormatGenerators.EachCommand.Select(each => each.Sample(1).Single().GetType()).ToHashSet());
         Assert.Equal(commands, Samples.Commands.Select(sample => sample.GetType()).ToHashSet());
-        Assert.Equal(
-            Enum.GetValues<CommandTag>().ToHashSet(), Samples.Commands.Select(CommandLayout.TagOf).ToHashSet());
+        Assert.Equal(commands, CommandLayouts.All.Select(layout => layout.CommandType).ToHashSet());
+        Assert.Distinct(CommandLayouts.All.Select(layout => layout.Tag));
+        Assert.All(CommandLayouts.All, layout => Assert.InRange<int>(layout.Tag, 1, RestrictionsLayout.TagBit - 1));
     }
 
     [Fact]
@@ -89,7 +90,7 @@ public sealed class CommandLayoutTests
         ];
 
         Assert.All(wrong, jobs => Assert.Throws<ArgumentException>(
-            () => CommandLayout.Write(buffer, new SubmitBlock("", "", jobs))));
+            () => SubmitBlockLayout.Write(buffer, new SubmitBlock("", "", jobs))));
     }
 
     private static Command ReadBack(Command command) => EntryReader.Read(ProposedEntry.Of(command).Write()).Commands[0];

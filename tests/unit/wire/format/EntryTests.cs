@@ -124,5 +124,8 @@ public sealed class EntryTests
     private static SubmitJobs SubmitOf(int bytes) =>
         new("a", ["b"], [new NewJob { Spec = new JobSpec { Body = new byte[bytes] } }]);
 
-    private sealed record Unheard : Command;
+    private sealed record Unheard : Command
+    {
+        internal override Result Apply(JobEngine engine) => Result.Of(ResultCode.Done);
+    }
 }

@@ -140,12 +140,12 @@ public sealed class GoldenTests
     {
         var command = Samples.Commands.Single(sample => sample.GetType().Name == name);
         var buffer = new ByteBuffer(16);
-        buffer.WriteByte((byte)CommandLayout.TagOf(command));
-        CommandLayout.Write(buffer, command);
+        buffer.WriteByte(CommandLayouts.Of(command).Tag);
+        CommandLayouts.Of(command).Write(buffer, command);
         Assert.Equal(Plain(hex), Convert.ToHexStringLower(buffer.Written.Span));
 
         var input = new ByteReader(Convert.FromHexString(Plain(hex)), "Golden");
-        var read = CommandLayout.Read((CommandTag)input.ReadByte("tag"), ref input);
+        var read = CommandLayouts.Read(input.ReadByte("tag"), ref input);
         input.ExpectEnd();
         Assert.True(StructuralComparer.Are(command, read));
     }

@@ -55,8 +55,8 @@ public sealed class LogBytesTests
     private static int BytesOf(Command command)
     {
         var buffer = new ByteBuffer(16);
-        buffer.WriteByte((byte)CommandLayout.TagOf(command));
-        CommandLayout.Write(buffer, command);
+        buffer.WriteByte(CommandLayouts.Of(command).Tag);
+        CommandLayouts.Of(command).Write(buffer, command);
         return buffer.Length;
     }
 }

@@ -1,52 +1,32 @@
-using System.Buffers;
 using Sched.Engine;
 
 namespace Sched.Wire.Format;
 
-/// <summary>
-/// Binary layouts of the batch commands. OpenBatch: <c>namespace | job | run varint | has command 1</c>.
-/// CloseBatch: <c>namespace | name | has cancel | bulk cancel?</c>. AcceptBatch: <c>namespace | name</c>.
-/// </summary>
+/// <summary>The tags and layouts of the commands for batches.</summary>
 internal static class BatchLayouts
 {
-    public static void Write(IBufferWriter<byte> output, OpenBatch open)
-    {
-        output.WriteString(open.Namespace);
-        NewJobLayout.Write(output, open.Batch, queues: 1);
-        output.WriteVarint64(open.Run);
-        output.WriteBool(open.HasCommand);
-    }
-
-    public static OpenBatch ReadOpen(ref ByteReader input) =>
-        new(input.ReadString("namespace"), NewJobLayout.Read(ref input, queues: 1))
+    public static readonly CommandLayout[] All =
+    [
+        CommandLayout.FromFields(39, new OpenBatch("", new NewJob()), static (ref fields, open) => open with
         {
-            Run = input.ReadVarint64("run"),
-            HasCommand = input.ReadBool("has command"),
-        };
-
-    public static void Write(IBufferWriter<byte> output, CloseBatch close)
-    {
-        output.WriteString(close.Namespace);
-        output.WriteString(close.Name);
-        output.WriteBool(close.Cancel is not null);
-        if (close.Cancel is { } cancel)
+            Namespace = fields.Serialize(open.Namespace),
+            Batch = fields.SerializeWith(
+                open.Batch,
+                static (output, job) => NewJobLayout.Write(output, job, queues: 1),
+                static (ref input) => NewJobLayout.Read(ref input, queues: 1)),
+            Run = fields.SerializeVarint(open.Run),
+            HasCommand = fields.Serialize(open.HasCommand),
+        }),
+        CommandLayout.FromFields(40, new CloseBatch("", ""), static (ref fields, close) => close with
         {
-            StartBulkOperationLayout.Write(output, cancel);
-        }
-    }
-
-    public static CloseBatch ReadClose(ref ByteReader input) =>
-        new(input.ReadString("namespace"), input.ReadString("name"))
+            Namespace = fields.Serialize(close.Namespace),
+            Name = fields.Serialize(close.Name),
+            Cancel = fields.SerializeOptional(close.Cancel, BulkLayouts.BlankStart, BulkLayouts.SerializeStart),
+        }),
+        CommandLayout.FromFields(41, new AcceptBatch("", ""), static (ref fields, accept) => accept with
         {
-            Cancel = input.ReadBool("has cancel") ? StartBulkOperationLayout.Read(ref input) : null,
-        };
-
-    public static void Write(IBufferWriter<byte> output, AcceptBatch accept)
-    {
-        output.WriteString(accept.Namespace);
-        output.WriteString(accept.Name);
-    }
-
-    public static AcceptBatch ReadAccept(ref ByteReader input) =>
-        new(input.ReadString("namespace"), input.ReadString("name"));
+            Namespace = fields.Serialize(accept.Namespace),
+            Name = fields.Serialize(accept.Name),
+        }),
+    ];
 }

@@ -1,88 +1,45 @@
-using System.Buffers;
 using Sched.Engine;
 
 namespace Sched.Wire.Format;
 
-/// <summary>
-/// Binary layout: <c>namespace | id | kind 1 | new queue | spread ms varint | force 1 | queue | states 2 | failed 1 |
-/// batch varint | filter | total varint</c>.
-/// </summary>
-internal static class StartBulkOperationLayout
+/// <summary>The tags and layouts of the commands for bulk operations.</summary>
+internal static class BulkLayouts
 {
-    public static void Write(IBufferWriter<byte> output, StartBulkOperation command)
-    {
-        output.WriteString(command.Namespace);
-        output.WriteString(command.Id);
-        output.WriteByte((byte)command.Change.Kind);
-        output.WriteString(command.Change.Queue);
-        output.WriteVarint64(command.Change.SpreadMs);
-        output.WriteBool(command.Change.IsForced);
-        output.WriteString(command.Scope.Queue);
-        output.WriteUInt16(command.Scope.States);
-        output.WriteBool(command.Scope.IsFailed);
-        output.WriteVarint64(command.Scope.Batch);
-        output.WriteBytes(command.Filter.Span);
-        output.WriteVarint64(command.Total);
-    }
+    public static readonly StartBulkOperation BlankStart =
+        new("", "", new BulkAction(BulkKind.Cancel), new BulkScope("", 0, false), default);
 
-    public static StartBulkOperation Read(ref ByteReader input) => new(
-        input.ReadString("namespace"),
-        input.ReadString("id"),
-        new BulkAction(
-            ReadKind(ref input), input.ReadString("new queue"), input.ReadVarint64("over"), input.ReadBool("force")),
-        new BulkScope(
-            input.ReadString("queue"), input.ReadUInt16("states"), input.ReadBool("failed"),
-            input.ReadVarint64("batch")),
-        input.ReadBytes("filter"))
+    public static readonly CommandLayout[] All =
+    [
+        CommandLayout.FromFields(23, BlankStart, SerializeStart),
+        CommandLayout.FromFields(24, new BulkStep(0, 0, [], default), static (ref fields, step) => step with
+        {
+            Change = fields.SerializeVarint(step.Change),
+            Step = fields.SerializeVarint(step.Step),
+            Runs = fields.SerializeVarints(step.Runs),
+            Cursor = fields.Serialize(step.Cursor),
+        }),
+        CommandLayout.FromFields(25, new StopBulkOperation("", ""), static (ref fields, stop) => stop with
+        {
+            Namespace = fields.Serialize(stop.Namespace),
+            Id = fields.Serialize(stop.Id),
+        }),
+    ];
+
+    public static StartBulkOperation SerializeStart(ref LayoutFields fields, StartBulkOperation start) => start with
     {
-        Total = input.ReadVarint64("total"),
+        Namespace = fields.Serialize(start.Namespace),
+        Id = fields.Serialize(start.Id),
+        Change = new BulkAction(
+            fields.SerializeEnum(start.Change.Kind),
+            fields.Serialize(start.Change.Queue),
+            fields.SerializeVarint(start.Change.SpreadMs),
+            fields.Serialize(start.Change.IsForced)),
+        Scope = new BulkScope(
+            fields.Serialize(start.Scope.Queue),
+            fields.SerializeFixed(start.Scope.States),
+            fields.Serialize(start.Scope.IsFailed),
+            fields.SerializeVarint(start.Scope.Batch)),
+        Filter = fields.Serialize(start.Filter),
+        Total = fields.SerializeVarint(start.Total),
     };
-
-    private static BulkKind ReadKind(ref ByteReader input)
-    {
-        var kind = (BulkKind)input.ReadByte("kind");
-        return Enum.IsDefined(kind) ? kind : throw input.Corrupt("kind", $"unknown value {(byte)kind}");
-    }
-}
-
-/// <summary>Binary layout: <c>operation varint | step varint | n x run varint | cursor</c>.</summary>
-internal static class BulkStepLayout
-{
-    public static void Write(IBufferWriter<byte> output, BulkStep command)
-    {
-        output.WriteVarint64(command.Change);
-        output.WriteVarint64(command.Step);
-        output.WriteVarint((uint)command.Runs.Length);
-        foreach (var run in command.Runs)
-        {
-            output.WriteVarint64(run);
-        }
-
-        output.WriteBytes(command.Cursor.Span);
-    }
-
-    public static BulkStep Read(ref ByteReader input)
-    {
-        var (change, step) = (input.ReadVarint64("change"), input.ReadVarint64("step"));
-        var runs = new long[input.ReadCount(1, "runs")];
-        for (var i = 0; i < runs.Length; i++)
-        {
-            runs[i] = input.ReadVarint64("run");
-        }
-
-        return new BulkStep(change, step, runs, input.ReadBytes("place"));
-    }
-}
-
-/// <summary>Binary layout: <c>namespace | id</c>.</summary>
-internal static class StopBulkOperationLayout
-{
-    public static void Write(IBufferWriter<byte> output, StopBulkOperation command)
-    {
-        output.WriteString(command.Namespace);
-        output.WriteString(command.Id);
-    }
-
-    public static StopBulkOperation Read(ref ByteReader input) =>
-        new(input.ReadString("namespace"), input.ReadString("id"));
 }

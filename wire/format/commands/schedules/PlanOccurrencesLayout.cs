@@ -6,7 +6,7 @@ namespace Sched.Wire.Format;
 /// <summary>
 /// Binary layout: <c>time zone data version varint | n x step</c>. A step is <c>flags 1 | schedule varint | revision
 /// varint | after ms varint | skipped range? | n x occurrence | job? | replaced ms varint? | (n x skipped day delta
-/// varint)? | calendar part?</c> (<see cref="CalendarLayouts"/>).
+/// varint)? | calendar part?</c> (<see cref="CalendarPlanLayout"/>).
 /// A skipped range is <c>first ms varint | span ms varint | count varint</c>. An occurrence is <c>fire
 /// time ms varint | due offset ms varint | kind 1 | day varint</c>. The job is present only if there are occurrences.
 /// One occurrence takes about 38 bytes plus the job body. Times before the cluster's epoch are negative and take more
@@ -89,7 +89,7 @@ internal static class PlanOccurrencesLayout
 
         if (step.Calendar is { } calendar)
         {
-            CalendarLayouts.Write(output, calendar);
+            CalendarPlanLayout.Write(output, calendar);
         }
     }
 
@@ -111,7 +111,7 @@ internal static class PlanOccurrencesLayout
         step = step.Occurrences.Length > 0 ? step with { Job = NewJobLayout.Read(ref input, queues: 1) } : step;
         step = (flags & Replaces) != 0 ? step with { ReplacesMs = input.ReadVarint64("replaced") } : step;
         step = (flags & HasDays) != 0 ? step with { SkippedDays = ReadDays(ref input) } : step;
-        return (flags & HasCalendar) != 0 ? step with { Calendar = CalendarLayouts.ReadPlan(ref input) } : step;
+        return (flags & HasCalendar) != 0 ? step with { Calendar = CalendarPlanLayout.Read(ref input) } : step;
     }
 
     private static void WriteDays(IBufferWriter<byte> output, int[] days)

@@ -60,7 +60,7 @@ internal sealed class ClientCore : IDisposable
 
     public RetryingInvoker Invoker { get; }
 
-    /// <summary>Sends an idempotent request and converts its response.</summary>
+    /// <summary>Sends a request and converts its response.</summary>
     public Task<T> CallAsync<TResponse, T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
         Func<TResponse, T> read,

@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Text;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 
 namespace Sched.Sdk.Internal;
 
 /// <summary>
-/// Retries a request across endpoints, with backoff, until it succeeds or the total timeout elapses. Most requests are
-/// idempotent, because they describe the desired state or carry an ID. Non-idempotent requests are retried only if the
-/// failed attempt is known to have had no effect.
+/// Retries a request across endpoints, with backoff, until it succeeds or the total timeout elapses. An RPC that the
+/// proto files do not declare idempotent is retried only if the failed attempt is known to have had no effect.
 /// </summary>
 internal sealed class UnaryCaller(Connections connections, SchedClientOptions options, Func<ulong> random)
 {
@@ -32,16 +32,10 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start, CancellationToken cancellationToken) =>
         CallAsync(start, NewDeadline(), cancellationToken);
 
-    /// <summary>Sends a non-idempotent request, which is not retried after a lost response.</summary>
-    public Task<TResponse> CallOnceAsync<TResponse>(
-        Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start, CancellationToken cancellationToken) =>
-        CallAsync(start, NewDeadline(), cancellationToken, isRepeatable: false);
-
     public async Task<TResponse> CallAsync<TResponse>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<TResponse>> start,
         long deadline,
-        CancellationToken cancellationToken,
-        bool isRepeatable = true)
+        CancellationToken cancellationToken)
     {
         // Retries reuse this call ID, so that the server can recognize a change made by an earlier attempt.
         var number = (random() >> 1).ToString(CultureInfo.InvariantCulture);
@@ -50,6 +44,9 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
         {
             headers.Add(OldStateHeader, "true");
         }
+
+        var rpc = new RpcPathRecorder();
+        AsyncUnaryCall<TResponse> Start(CallInvoker invoker, CallOptions call) => start(invoker.Intercept(rpc), call);
 
         var backoff = new Backoff(random);
         var begun = _time.GetTimestamp();
@@ -61,13 +58,13 @@ internal sealed class UnaryCaller(Connections connections, SchedClientOptions op
             try
             {
                 var timeout = TimeSpan.FromTicks(Math.Min(Remaining(deadline).Ticks, options.PerNodeTimeout.Ticks));
-                return await AttemptAsync(endpoint, headers, start, timeout, failure, cancellationToken);
+                return await AttemptAsync(endpoint, headers, Start, timeout, failure, cancellationToken);
             }
             catch (SchedException error) when (error.IsTransient)
             {
                 Telemetry.CountFailure(error, endpoint);
                 ChooseNext(endpoint, error);
-                if (!isRepeatable && !Errors.IsCertainlyNotDone(error))
+                if (V1.RpcOptions.Find(rpc.Path) is { IsIdempotent: false } && !Errors.IsCertainlyNotDone(error))
                 {
                     throw new SchedException(
                         error.Code,

@@ -16,6 +16,7 @@ internal static partial class Messages
                 Etag = result.Changed.Etag,
                 IsUnchanged = result.Changed.Unchanged,
                 IsCreated = result.Changed.Created,
+                Existed = result.Changed.Existed,
                 Superseded = result.Changed.Superseded,
                 Change = result.Changed.Change,
                 Next = ToNext(result.Changed.Next),

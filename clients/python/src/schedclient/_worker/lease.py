@@ -3,7 +3,6 @@
 import asyncio
 import base64
 import contextlib
-import re
 import time
 from dataclasses import asdict
 
@@ -12,7 +11,7 @@ from .._errors import INVALID_ARGUMENT, SchedError
 from .._models import Json
 from .._transport import Transport, back_off
 from .context import JobContext, StopReason
-from .settings import WorkerSettings, log
+from .settings import WorkerSettings, log, parse_seconds
 
 # The job was reassigned or has finished.
 LOST_REASONS = ("LEASE_LOST", "LEASE_NOT_OWNED", "ALREADY_ACKED", "SESSION_EXPIRED")
@@ -27,8 +26,6 @@ REPORT_SECONDS = 0.25
 
 # Ten times the interval at which Python code passes the GIL to another thread.
 PROBE_SECONDS = 0.05
-
-_UNIT_SECONDS = {"ms": 0.001, "s": 1, "m": 60, "h": 3_600, "d": 86_400}
 
 
 class Lease:
@@ -45,7 +42,7 @@ class Lease:
         self._path = f"/v1/leases/{self.name}"
         self._confirmed_at = requested_at
         self._heartbeat_failures = 0
-        self._run_timeout = _seconds(job.get("run_timeout", ""))
+        self._run_timeout = parse_seconds(job.get("run_timeout", ""))
         self._deadline = time.monotonic() + self._run_timeout if self._run_timeout else None
         self._has_report = False
         self._heartbeat_due = asyncio.Event()
@@ -176,7 +173,7 @@ class Lease:
 
 def may_have_expired(job: Json, requested_at: float) -> bool:
     """The run timeout in a response is at most the time that the lease had left, and "none" if that was negative."""
-    return "run_timeout" in job and time.monotonic() - requested_at >= _seconds(job["run_timeout"])
+    return "run_timeout" in job and time.monotonic() - requested_at >= parse_seconds(job["run_timeout"])
 
 
 async def _is_delayed() -> bool:
@@ -191,7 +188,3 @@ def _without_content(ack: Json, error: SchedError) -> Json:
     if "success" in ack:
         return {"success": f"{UNSTORED_RESULT}{error}"}
     return {"fail" if "fail" in ack else "retry": f"The handler's outcome could not be stored: {error}"}
-
-
-def _seconds(duration: str) -> float:
-    return sum(float(count) * _UNIT_SECONDS[unit] for count, unit in re.findall(r"([\d.]+)(ms|[smhd])", duration))

@@ -98,7 +98,11 @@ class QueuePoller:
             "session_ttl": f"{round(self._host.settings.session_ttl * 1_000)}ms",
             "held_leases": list(self._leases),
         }
-        return await self._core.transport.call("POST", self._path, request, timeout=10, wait=settings.POLL_SECONDS)
+
+        # A poll with a session is safe to repeat, because it redelivers the leases of a lost response.
+        return await self._core.transport.call(
+            "POST", self._path, request, timeout=10, wait=settings.POLL_SECONDS, always_retry=True
+        )
 
     async def _supervise(self, lease: Lease) -> None:
         maintenance = asyncio.create_task(lease.maintain())

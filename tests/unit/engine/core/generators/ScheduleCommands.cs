@@ -13,7 +13,7 @@ internal sealed class ScheduleCommands(Random random, ModelState state, JobSpecG
     public Command Next(string space, string queue) => random.Next(10) switch
     {
         < 3 => Put(space, queue),
-        3 => new ChangeSchedules(space, [Name()], (ScheduleChange)random.Next(1, 6))
+        3 => new ChangeSchedules(space, [Name()], (ScheduleChange)random.Next(1, 8))
         {
             Note = random.Next(2) == 0 ? $"note-{random.Next(3)}" : "",
         },

@@ -145,6 +145,7 @@ internal sealed class ViewChecks(JobEngine engine, ModelState state)
         var isAsKnown = view.Revision == schedule.Revision
             && view.PlannedUntilMs == schedule.PlannedUntilMs
             && view.IsPaused == schedule.IsPaused
+            && view.IsPausedBySet == schedule.IsPausedBySet
             && view.Note == schedule.Note
             && view.IsExhausted == schedule.IsExhausted
             && view.Waiting == schedule.Waiting.Count

@@ -1,0 +1,59 @@
+using System.Text;
+using Sched.Sdk;
+using Sched.Wire.Api.Json;
+
+namespace Sched.Cli.Schedules;
+
+/// <summary>Sends the schedules of a file to the cluster, in requests that fit its limits.</summary>
+internal sealed class ManifestApplier(CommandContext context, bool isDryRun, bool takesOver)
+{
+    private const int SchedulesPerRequest = 1_000;
+
+    // A request may have 4 MiB, including what the server adds to each schedule.
+    private const int BytesPerRequest = 3 << 20;
+
+    /// <summary>Creates or updates schedules of one set. Returns one result per schedule, in order.</summary>
+    public Task<List<V1.AppliedSchedule>> PutAsync(
+        string space, string set, IEnumerable<ScheduleRequest> schedules, CancellationToken stop)
+    {
+        V1.ScheduleSpec[] specs = [.. schedules.Select(ToSpec)];
+        var count = Math.Clamp(
+            BytesPerRequest / specs.Max(static spec => spec.CalculateSize()), 1, SchedulesPerRequest);
+        return SendAsync(
+            space, set, specs.Chunk(count).Select(static some => new V1.ApplyScheduleSetRequest
+            {
+                Schedules = { some },
+            }),
+            stop);
+    }
+
+    /// <summary>Deletes the named schedules, unless they have left the set.</summary>
+    public Task<List<V1.AppliedSchedule>> PruneAsync(
+        string space, string set, IEnumerable<string> names, CancellationToken stop) => SendAsync(
+            space, set,
+            names.Chunk(SchedulesPerRequest).Select(static some => new V1.ApplyScheduleSetRequest { Prune = { some } }),
+            stop);
+
+    private static V1.ScheduleSpec ToSpec(ScheduleRequest schedule)
+    {
+        var spec = new V1.ScheduleSpec();
+        JsonReader.Read(Encoding.UTF8.GetBytes(schedule.ToJson()), spec);
+        return spec;
+    }
+
+    private async Task<List<V1.AppliedSchedule>> SendAsync(
+        string space, string set, IEnumerable<V1.ApplyScheduleSetRequest> parts, CancellationToken stop)
+    {
+        var results = new List<V1.AppliedSchedule>();
+        foreach (var part in parts)
+        {
+            (part.Namespace, part.Set, part.Partial) = (space, set, true);
+            (part.ValidateOnly, part.TakeOver) = (isDryRun, takesOver);
+            var response = await context.CallAsync(
+                context.Schedules.ApplyScheduleSetAsync(part, cancellationToken: stop));
+            results.AddRange(response.Schedules);
+        }
+
+        return results;
+    }
+}

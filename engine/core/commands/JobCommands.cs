@@ -1,0 +1,153 @@
+using System.Text;
+
+namespace Sched.Engine;
+
+/// <summary>Submits jobs to one namespace. <see cref="NewJob.Queue"/> is an index into <see cref="Queues"/>.</summary>
+public sealed record SubmitJobs(string Namespace, string[] Queues, NewJob[] Jobs) : Command
+{
+    public override int CountItems() => Jobs.Length;
+
+    public override Command Slice(Range range)
+    {
+        var jobs = Jobs[range];
+        var queues = DistinctQueues(jobs.Select(static job => job.Queue));
+        foreach (ref var job in jobs.AsSpan())
+        {
+            job = job with { Queue = Array.BinarySearch(queues, job.Queue) };
+        }
+
+        return this with { Jobs = jobs, Queues = Array.ConvertAll(queues, queue => Queues[queue]) };
+    }
+
+    internal override Result Apply(JobEngine engine) => engine.SubmitHandler.Submit(this);
+
+    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+
+    // Only the manual run of a schedule is audited.
+    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+        Jobs is [{ Schedule.IsEmpty: false } run]
+            && AuditLog.DescribeJobs(AuditAction.TriggerSchedule, Namespace, [new JobRef(run.Id)], result) is { } row
+            ? row with { After = run.ContentHash == ContentHash.OfTrigger(null) ? [] : [new("payload", "overridden")] }
+            : null;
+}
+
+/// <summary>
+/// Submits a block of similar jobs. The results are the same as for the command that <see cref="Split"/> returns, but
+/// this command is cheaper if all jobs are accepted.
+/// </summary>
+public sealed record SubmitBlock(string Namespace, string Queue, JobBlock Jobs) : Command
+{
+    /// <summary>Converts the block to a command that lists each job individually.</summary>
+    public SubmitJobs Split() => new(Namespace, [Queue], [.. Enumerable.Range(0, Jobs.Count).Select(Jobs.JobAt)])
+    {
+        Restrictions = Restrictions,
+    };
+
+    public override int CountItems() => Jobs.Parts;
+
+    public override Command Slice(Range range)
+    {
+        var start = range.Start.Value * JobBlock.PartJobs;
+        var end = range.End.IsFromEnd ? Jobs.Count : range.End.Value * JobBlock.PartJobs;
+        return this with { Jobs = Jobs.Slice(start, Math.Min(end, Jobs.Count) - start) };
+    }
+
+    internal override Result Apply(JobEngine engine) => engine.SubmitHandler.Submit(this);
+
+    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+}
+
+/// <summary>
+/// Cancels jobs. A running handler is asked to stop, but may still complete successfully. With <c>Force</c>, its lease
+/// is revoked instead.
+/// </summary>
+public sealed record CancelJobs(string Namespace, JobRef[] Jobs, bool Force) : JobListCommand(Namespace, Jobs)
+{
+    /// <summary>
+    /// Whether the caller submitted these jobs itself. Such cancellations are routine and are not audited.
+    /// </summary>
+    public bool IsByOwner { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Cancel(this);
+
+    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+        IsByOwner ? null : AuditLog.DescribeJobs(AuditAction.CancelJobs, Namespace, Jobs, result);
+}
+
+/// <summary>
+/// Cancels the waiting job of a unique key and asks its running jobs to stop. The result has one item for each of these
+/// jobs, newest first.
+/// </summary>
+public sealed record CancelByKey(string Namespace, ReadOnlyMemory<byte> Key) : Command
+{
+    /// <summary>See <see cref="UniqueRule.Version"/>.</summary>
+    public long Version { get; init; }
+
+    /// <summary>See <see cref="UniqueRule.Owner"/>.</summary>
+    public long Owner { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Cancel(this);
+
+    internal override void Prefetch(RunLookup lookup) => lookup.Want(this);
+
+    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+        Owner != 0 || result.Items.Length == 0
+            ? null
+            : new AuditRow(AuditAction.CancelJobs, Namespace, [$"unique-key={Encoding.UTF8.GetString(Key.Span)}"])
+            {
+                Jobs = result.Items.Length,
+            };
+}
+
+/// <summary>
+/// Requeues dead jobs with their attempts reset. A job whose outcome is unknown because its worker was lost may have
+/// run already, so it is requeued only if the caller allows a duplicate run.
+/// </summary>
+public sealed record RequeueJobs(string Namespace, JobRef[] Jobs, bool AllowDuplicateRun)
+    : JobListCommand(Namespace, Jobs)
+{
+    internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Requeue(this);
+
+    internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.WantUniqueKeys(Namespace, Jobs);
+
+    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+        AuditLog.DescribeJobs(AuditAction.RequeueJobs, Namespace, Jobs, result);
+}
+
+/// <summary>
+/// Changes the due time of jobs, given as an absolute time or a delay. Operators can also requeue dead jobs.
+/// </summary>
+public sealed record RescheduleJobs(
+    string Namespace, JobRef[] Jobs, long DueMs, bool DueIsDelay, bool AllowDuplicateRun)
+    : JobListCommand(Namespace, Jobs)
+{
+    /// <summary>See <see cref="CancelJobs.IsByOwner"/>.</summary>
+    public bool IsByOwner { get; init; }
+
+    internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Reschedule(this);
+
+    internal override void PrefetchUniqueKeys(RunLookup lookup) => lookup.WantUniqueKeys(Namespace, Jobs);
+
+    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+        IsByOwner ? null : AuditLog.DescribeJobs(AuditAction.RescheduleJobs, Namespace, Jobs, result);
+}
+
+/// <summary>Moves waiting jobs to another queue of their namespace.</summary>
+public sealed record MoveJobs(string Namespace, JobRef[] Jobs, string Queue) : JobListCommand(Namespace, Jobs)
+{
+    internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Move(this);
+
+    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+        AuditLog.DescribeJobs(AuditAction.MoveJobs, Namespace, Jobs, result) is { } row
+            ? row with { After = [new AuditSetting("to", Queue)] }
+            : null;
+}
+
+/// <summary>Deletes waiting and dead jobs. Their payload, errors and output are no longer visible.</summary>
+public sealed record DeleteJobs(string Namespace, JobRef[] Jobs) : JobListCommand(Namespace, Jobs)
+{
+    internal override Result Apply(JobEngine engine) => engine.JobMutationHandler.Delete(this);
+
+    internal override AuditRow? Describe(Result result, AuditSetting[]? before) =>
+        AuditLog.DescribeJobs(AuditAction.DeleteJobs, Namespace, Jobs, result);
+}

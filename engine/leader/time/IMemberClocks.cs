@@ -1,0 +1,17 @@
+namespace Sched.Leader;
+
+/// <summary>The clocks of the cluster's members, as this node knows them.</summary>
+public interface IMemberClocks
+{
+    /// <summary>The time on which a majority of the members' clocks agrees; null if there is none.</summary>
+    ClockReading? AgreedTime { get; }
+
+    /// <summary>The peers' wall clocks, as in <see cref="ClockReading.OffsetTicks"/>; null if unknown.</summary>
+    IEnumerable<long?> PeerOffsetTicks { get; }
+
+    /// <summary>
+    /// Determines the cluster time for a new leader that has no recent time from its predecessor. If the result is
+    /// null, the leader retries later.
+    /// </summary>
+    Task<ClusterTime?> FindInitialTimeAsync();
+}

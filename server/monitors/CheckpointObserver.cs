@@ -1,0 +1,18 @@
+using Sched.Engine.Applier;
+using Sched.Raft;
+using Sched.Server.Health;
+using Sched.Server.Membership;
+using Sched.Server.Storage;
+
+namespace Sched.Server.Monitors;
+
+/// <summary>Supplies the engine's digest to checkpoints, and turns their results into node alerts.</summary>
+internal sealed class CheckpointObserver(EngineHost host, StoreCheckpointPart store, NodeAlerts alerts)
+    : ICheckpointObserver
+{
+    public ReadOnlyMemory<byte> ReadDigest() => NodeReportBuilder.Encode(host.Read(static engine => engine.Digest));
+
+    public void OnCheckpointEnded(Exception? failure) => store.UpdateAlerts(alerts, failure);
+
+    public void OnScrubEnded(string? corruption) => alerts.Set(NodeAlerts.FileCorrupt, corruption);
+}

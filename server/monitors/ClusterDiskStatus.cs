@@ -1,0 +1,17 @@
+using Sched.Leader;
+using Sched.Server.Membership;
+using Sched.Server.Peers;
+using Sched.Server.Storage;
+
+namespace Sched.Server.Monitors;
+
+/// <summary>The state of this node's disk, combined with what the peers report about their disks.</summary>
+internal sealed class ClusterDiskStatus(NodeStatus status, StoreTrimmer trimmer, PeerTable peers) : IDiskStatus
+{
+    public bool IsHung => status.Disk.IsHung;
+
+    public bool IsFull => status.Alerts.Rejection is not null;
+
+    public bool NeedsCheckpoint => trimmer.NeedsCheckpoint
+        || peers.Others.Any(static link => link is { IsReachable: true, Report.NeedsCheckpoint: true });
+}

@@ -1,0 +1,15 @@
+using Sched.Leader;
+using Sched.Server.Membership;
+using Sched.Server.Peers;
+
+namespace Sched.Server.Monitors;
+
+/// <summary>Reads the members' clocks from the reports that they exchange.</summary>
+internal sealed class MemberClocks(Replica node, PeerTable peers, NodeReportBuilder reports) : IMemberClocks
+{
+    public ClockReading? AgreedTime => ClockMonitor.AgreedTime(node.Time, peers);
+
+    public IEnumerable<long?> PeerOffsetTicks => peers.Others.Select(static link => link.Clock.OffsetTicks);
+
+    public Task<ClusterTime?> FindInitialTimeAsync() => InitialClusterTime.FindAsync(node, peers, reports);
+}

@@ -1,0 +1,43 @@
+using System.Text;
+using Sched.Engine;
+using ScheduleSpec = Sched.V1.ScheduleSpec;
+
+namespace Sched.Server.Schedules;
+
+/// <summary>
+/// Hashes of the declarations that an application's builds have applied, which the engine stores with the set. They
+/// distinguish a schedule that an operator deleted from a schedule that has not been created yet.
+/// </summary>
+/// <param name="Hashes">
+/// One value per schedule, oldest first: the upper 32 bits hash its name, and the lower 32 bits hash its declaration.
+/// The last value hashes the ID of the last build, under an empty name.
+/// </param>
+internal sealed record AppliedDeclarations(long[] Hashes)
+{
+    /// <summary>False reveals another build that was deployed and rolled back between two requests.</summary>
+    public bool IsLastBuild(string build) => Hashes.Contains(HashOfBuild(build));
+
+    public bool Contains(ScheduleSpec declared) => Hashes.Contains(HashOf(declared));
+
+    /// <summary>Whether any declaration with this name was applied.</summary>
+    public bool ContainsName(string name) => Hashes.Select(NamePartOf).Contains(NamePartOf(HashOf(name, [])));
+
+    /// <summary>The hashes after a build has applied these declarations.</summary>
+    public long[] HashesWith(IEnumerable<ScheduleSpec> accepted, string build)
+    {
+        long[] added = [.. accepted.Select(static declared => HashOf(declared)), HashOfBuild(build)];
+        return
+        [
+            .. Hashes.ExceptBy(added.Select(NamePartOf), NamePartOf).Concat(added).TakeLast(Limits.StateValuesPerSet),
+        ];
+    }
+
+    private static int NamePartOf(long hash) => (int)(hash >> 32);
+
+    private static long HashOfBuild(string build) => HashOf("", Encoding.UTF8.GetBytes(build));
+
+    private static long HashOf(ScheduleSpec declared) => HashOf(declared.Name, ScheduleRequests.Serialize(declared));
+
+    private static long HashOf(string name, byte[] content) =>
+        unchecked((long)((ContentHash.Hash(Encoding.UTF8.GetBytes(name)) << 32) | (ContentHash.Hash(content) >> 32)));
+}

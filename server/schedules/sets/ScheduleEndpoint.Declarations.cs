@@ -1,0 +1,196 @@
+using System.Text;
+using Grpc.Core;
+using Sched.Engine;
+using Sched.V1;
+using ScheduleChange = Sched.Engine.ScheduleChange;
+using ScheduleChangeKind = Sched.Engine.ScheduleChangeKind;
+using ScheduleSpec = Sched.V1.ScheduleSpec;
+
+namespace Sched.Server.Schedules;
+
+/// <summary>Makes the schedules of a set match the declarations of an ApplyScheduleSet request.</summary>
+internal sealed partial class ScheduleEndpoint
+{
+    private const string UndeclaredNote = "The application no longer has this schedule.";
+
+    /// <summary>Creates, updates and resumes the declared schedules. Returns one result per declaration.</summary>
+    private async Task<AppliedSchedule[]> PutDeclaredAsync(
+        ApplyScheduleSetRequest request, AppliedDeclarations applied, ServerCallContext context)
+    {
+        var puts = new PutSchedulesRequest { Namespace = request.Namespace, ValidateOnly = request.ValidateOnly };
+        var results = new AppliedSchedule[request.Schedules.Count];
+        var rejections = new ApiError?[results.Length];
+        var pausedBySet = new List<AppliedSchedule>();
+        foreach (var (i, declared) in request.Schedules.Index())
+        {
+            var stored = await FindStoredAsync(Caller.Of(context), request.Namespace, declared.Name);
+            puts.Schedules.Add(ScheduleSetRules.ToPut(request, declared, stored));
+            rejections[i] = ScheduleSetRules.FindConflict(request, declared, stored);
+            results[i] = new AppliedSchedule
+            {
+                Name = declared.Name,
+                WasPaused = stored?.State == ScheduleState.Paused,
+            };
+            if (request.Build.Length > 0 && await StaysDeletedAsync(request, declared, applied))
+            {
+                results[i].Outcome = ApplyOutcome.StaysDeleted;
+                rejections[i] = ApiErrors.Of(ResultCode.ScheduleNotFound, declared.Name);
+            }
+            else if (request.Build.Length > 0 && stored is { IsPausedBySet: true })
+            {
+                pausedBySet.Add(results[i]);
+            }
+        }
+
+        if (results.Length > 0)
+        {
+            var response = await PutAsync(puts, context, rejections: rejections, build: request.Build);
+            foreach (var (result, put) in results.Zip(response.Results)
+                .Where(static pair => pair.First.Outcome != ApplyOutcome.StaysDeleted))
+            {
+                ScheduleSetRules.SetResult(result, put, ScheduleSetRules.OutcomeOf(put));
+            }
+        }
+
+        // Resume after the put, so that no run starts with the old definition.
+        var accepted = pausedBySet.Where(static result => result.Error is null);
+        await ChangeMembersAsync(request, accepted, ScheduleChange.ResumeDeclared, ApplyOutcome.Resumed, context);
+        return results;
+    }
+
+    /// <summary>
+    /// Pauses or prunes the set's undeclared schedules. A build never deletes them, because a rollback needs them.
+    /// </summary>
+    /// <param name="mayPrune">False if a rejected schedule might be the replacement for an undeclared schedule.</param>
+    private async Task<List<AppliedSchedule>> ChangeUndeclaredAsync(
+        ApplyScheduleSetRequest request, IEnumerable<string> candidates, bool mayPrune, ServerCallContext context)
+    {
+        var results = new List<AppliedSchedule>();
+        var active = new List<AppliedSchedule>();
+        var declared = request.Schedules.Select(static schedule => schedule.Name).Concat(request.Keep);
+        foreach (var name in candidates.Except(declared))
+        {
+            if (await FindStoredAsync(Caller.Of(context), request.Namespace, name) is not { IsBackfill: false } stored
+                || stored.Set != request.Set)
+            {
+                continue;
+            }
+
+            results.Add(new AppliedSchedule
+            {
+                Name = name,
+                Outcome = ApplyOutcome.Undeclared,
+                WasPaused = stored.State == ScheduleState.Paused,
+            });
+            if (stored.State == ScheduleState.Active)
+            {
+                active.Add(results[^1]);
+            }
+        }
+
+        if (request.Build.Length > 0)
+        {
+            await ChangeMembersAsync(request, active, ScheduleChange.PauseUndeclared, ApplyOutcome.Paused, context);
+        }
+        else if (mayPrune)
+        {
+            var pruned = results.IntersectBy(request.Prune, static result => result.Name);
+            await ChangeMembersAsync(request, pruned, ScheduleChange.Delete, ApplyOutcome.Pruned, context);
+        }
+
+        return results;
+    }
+
+    /// <summary>Pauses, resumes or deletes schedules, unless the request is a dry run. Updates their results.</summary>
+    private async Task ChangeMembersAsync(
+        ApplyScheduleSetRequest request, IEnumerable<AppliedSchedule> results, ScheduleChange change,
+        ApplyOutcome outcome, ServerCallContext context)
+    {
+        foreach (var some in results.Chunk(Limits.JobsPerSubmitMax))
+        {
+            if (request.ValidateOnly)
+            {
+                Array.ForEach(some, result => result.Outcome = outcome);
+                continue;
+            }
+
+            var changes = new ChangeSchedulesRequest
+            {
+                Namespace = request.Namespace,
+                Names = { some.Select(static result => result.Name) },
+                Note = change == ScheduleChange.PauseUndeclared ? UndeclaredNote : "",
+            };
+            foreach (var (result, changed) in some.Zip((await ChangeAsync(changes, change, context)).Results))
+            {
+                ScheduleSetRules.SetResult(result, changed, outcome);
+            }
+        }
+    }
+
+    /// <summary>The names of the set's schedules that the caller may see. Empty for a partial request.</summary>
+    private async Task<List<string>> ListMembersAsync(ApplyScheduleSetRequest request, Caller caller)
+    {
+        var names = new List<string>();
+        if (request.Partial || request.Set.Length == 0)
+        {
+            return names;
+        }
+
+        await foreach (var (revision, spec) in _lookup.ReadAllAsync(request.Namespace))
+        {
+            var name = Encoding.UTF8.GetString(revision.Id.Span);
+            if (spec.Set == request.Set && _guard.Sees(caller, request.Namespace, in revision)
+                && _lookup.Look(request.Namespace, name) is { IsBackfill: false })
+            {
+                names.Add(name);
+            }
+        }
+
+        return names;
+    }
+
+    /// <summary>Returns null if the schedule does not exist, or the caller may not see it.</summary>
+    private async Task<StoredSchedule?> FindStoredAsync(Caller caller, string space, string name)
+    {
+        if (await _lookup.TryFindAsync(space, name) is not var (view, revision, _)
+            || !_guard.Sees(caller, space, in revision))
+        {
+            return null;
+        }
+
+        var spec = ScheduleSpec.Parser.ParseFrom(revision.Template!.Definition.Span);
+        return new StoredSchedule(
+            spec.Set, ScheduleRequests.EtagOf(view.Revision), ScheduleMapper.StateOf(view, spec.Times.Manual))
+        {
+            IsPausedBySet = view.IsPausedBySet,
+            IsBackfill = view.IsBackfill,
+        };
+    }
+
+    /// <summary>Whether this declaration was applied before, and its schedule has been deleted since.</summary>
+    private async Task<bool> StaysDeletedAsync(
+        ApplyScheduleSetRequest request, ScheduleSpec declared, AppliedDeclarations applied)
+    {
+        if (_lookup.Look(request.Namespace, declared.Name) is not null)
+        {
+            return false;
+        }
+
+        if (applied.ContainsName(declared.Name))
+        {
+            return applied.Contains(declared);
+        }
+
+        // The hashes are stored after the puts, so a failed request may have omitted them. The history then shows the
+        // deletion. Only the times are compared, because the stored job has defaults that the declaration lacks.
+        var newest = await _history.ReadAsync([.. _history.ChangesOf(request.Namespace, declared.Name).Take(1)]);
+        if (newest is not [{ Change.Kind: ScheduleChangeKind.Delete, Before.Template: not null } deletion])
+        {
+            return false;
+        }
+
+        var deleted = _history.SpecOf(deletion.Before);
+        return deleted.Set == request.Set && declared.Times is { } times
+            && deleted.Times.Equals(ScheduleRequests.Normalize(times));
+    }
+}

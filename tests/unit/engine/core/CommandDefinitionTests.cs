@@ -1,0 +1,84 @@
+using System.Reflection;
+using Sched.Engine;
+using Xunit;
+
+namespace Sched.Tests.Engine;
+
+/// <summary>
+/// The optional members of <see cref="Command"/> do nothing by default, so a forgotten override would be silent. A new
+/// command needs a row here: check each member before you add it. <see cref="AuditTests"/> covers the audit event.
+/// </summary>
+public sealed class CommandDefinitionTests
+{
+    private const string Splits = nameof(Command.Slice);
+    private const string ExpandsLeases = nameof(Command.ExpandLeaseBlocks);
+    private const string Prefetches = nameof(Command.Prefetch);
+    private const string PrefetchesKeys = nameof(Command.PrefetchUniqueKeys);
+    private const string HasSettings = nameof(Command.CaptureSettings);
+    private const string RejectedWhilePaused = nameof(Command.IsRejectedWhilePaused);
+
+    private static readonly string[] OptionalMembers =
+        [Splits, ExpandsLeases, Prefetches, PrefetchesKeys, HasSettings, RejectedWhilePaused];
+
+    private static readonly Dictionary<Type, string[]> Overrides = new()
+    {
+        [typeof(Genesis)] = [],
+        [typeof(NewTerm)] = [ExpandsLeases],
+        [typeof(PutNamespace)] = [HasSettings],
+        [typeof(PutQueue)] = [HasSettings],
+        [typeof(PauseQueue)] = [HasSettings],
+        [typeof(DeleteQueue)] = [ExpandsLeases],
+        [typeof(DeleteNamespace)] = [ExpandsLeases],
+        [typeof(SubmitJobs)] = [Splits, Prefetches],
+        [typeof(SubmitBlock)] = [Splits, Prefetches],
+        [typeof(CancelJobs)] = [Splits, ExpandsLeases, Prefetches],
+        [typeof(CancelByKey)] = [Prefetches],
+        [typeof(RequeueJobs)] = [Splits, ExpandsLeases, Prefetches, PrefetchesKeys],
+        [typeof(RescheduleJobs)] = [Splits, ExpandsLeases, Prefetches, PrefetchesKeys],
+        [typeof(MoveJobs)] = [Splits, ExpandsLeases, Prefetches],
+        [typeof(DeleteJobs)] = [Splits, ExpandsLeases, Prefetches],
+        [typeof(StartBulkOperation)] = [ExpandsLeases, HasSettings],
+        [typeof(BulkStep)] = [ExpandsLeases, Prefetches, PrefetchesKeys],
+        [typeof(StopBulkOperation)] = [HasSettings],
+        [typeof(OpenBatch)] = [],
+        [typeof(CloseBatch)] = [ExpandsLeases],
+        [typeof(AcceptBatch)] = [],
+        [typeof(RecordAuditEvent)] = [],
+        [typeof(PutSchedules)] = [Splits],
+        [typeof(ChangeSchedules)] = [Splits],
+        [typeof(PlanOccurrences)] = [Splits],
+        [typeof(PutCalendar)] = [],
+        [typeof(DeleteCalendar)] = [],
+        [typeof(InstallTimeZoneData)] = [Splits, HasSettings],
+        [typeof(ClaimScheduleSet)] = [],
+        [typeof(CreateToken)] = [],
+        [typeof(RevokeTokens)] = [],
+        [typeof(PutSetting)] = [],
+        [typeof(ChangeAlerts)] = [],
+        [typeof(AckNotifications)] = [],
+        [typeof(SilenceAlert)] = [],
+        [typeof(AdvanceTime)] = [],
+        [typeof(StepTime)] = [ExpandsLeases, HasSettings, RejectedWhilePaused],
+        [typeof(RewindTime)] = [ExpandsLeases, HasSettings, RejectedWhilePaused],
+        [typeof(ResumeCluster)] = [ExpandsLeases, HasSettings],
+        [typeof(OpenSession)] = [RejectedWhilePaused],
+        [typeof(ExpireSession)] = [ExpandsLeases],
+        [typeof(GrantLeases)] = [],
+        [typeof(AckRuns)] = [Splits, ExpandsLeases, Prefetches],
+        [typeof(ReleaseRuns)] = [Splits, ExpandsLeases, Prefetches],
+    };
+
+    [Fact]
+    public void Each_command_overrides_exactly_the_listed_members() => Assert.All(
+        typeof(Command).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(Command)) && !type.IsAbstract),
+        static type =>
+        {
+            Assert.True(Overrides.ContainsKey(type), $"{type.Name} is not listed");
+            Assert.Equal(Overrides[type], OptionalMembers.Where(member => IsOverridden(type, member)).ToArray());
+            Assert.Equal(IsOverridden(type, Splits), IsOverridden(type, nameof(Command.CountItems)));
+        });
+
+    private static bool IsOverridden(Type type, string member) =>
+        type.GetMember(member, BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
+            .Any(static found => found.DeclaringType != typeof(Command));
+}

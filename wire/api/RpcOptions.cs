@@ -1,0 +1,40 @@
+using System.Collections.Frozen;
+using Google.Protobuf.Reflection;
+using static Google.Protobuf.Reflection.MethodOptions.Types;
+
+namespace Sched.V1;
+
+/// <summary>The options that the proto files declare for a public RPC.</summary>
+public sealed class RpcOptions
+{
+    private static readonly FrozenDictionary<string, RpcOptions> ByPath =
+        PublicCalls.All.ToFrozenDictionary(PathOf, static method => new RpcOptions(method));
+
+    private RpcOptions(MethodDescriptor method)
+    {
+        var options = method.GetOptions() ?? new MethodOptions();
+        Access = options.GetExtension(AccessExtensions.Access)
+            ?? throw new InvalidOperationException($"{method.FullName} does not declare its required role.");
+        Forwarding = options.GetExtension(AccessExtensions.Forwarding) ?? new Forwarding();
+        IsReadOnly = options.IdempotencyLevel == IdempotencyLevel.NoSideEffects;
+        IsIdempotent = options.IdempotencyLevel != IdempotencyLevel.IdempotencyUnknown;
+    }
+
+    /// <summary>The role that the RPC requires.</summary>
+    public Access Access { get; }
+
+    /// <summary>Which node serves the RPC.</summary>
+    public Forwarding Forwarding { get; }
+
+    /// <summary>Whether the RPC has no side effects.</summary>
+    public bool IsReadOnly { get; }
+
+    /// <summary>Whether the RPC may be retried after a lost response. True for every read-only RPC.</summary>
+    public bool IsIdempotent { get; }
+
+    /// <summary>Returns the options of the RPC with exactly this path; null if there is no such public RPC.</summary>
+    public static RpcOptions? Find(string path) => ByPath.GetValueOrDefault(path);
+
+    /// <summary>Returns an RPC's path: <c>/package.Service/Method</c>.</summary>
+    public static string PathOf(MethodDescriptor method) => $"/{method.Service.FullName}/{method.Name}";
+}

@@ -1,0 +1,30 @@
+using Sched.Engine;
+
+namespace Sched.Wire.Format;
+
+/// <summary>The tags and layouts of the commands for worker sessions and leases.</summary>
+internal static class LeaseLayouts
+{
+    public static readonly CommandLayout[] All =
+    [
+        CommandLayout.FromFields(8, new OpenSession(default, "", [], 0, ""), static (ref fields, open) => open with
+        {
+            Id = new SessionId(fields.SerializeFixed(open.Id.High), fields.SerializeFixed(open.Id.Low)),
+            Namespace = fields.Serialize(open.Namespace),
+            Queues = fields.Serialize(open.Queues),
+            TtlMs = fields.SerializeVarint(open.TtlMs),
+            WorkerName = fields.Serialize(open.WorkerName),
+            WorkerVersion = fields.Serialize(open.WorkerVersion),
+            IsInOrder = fields.Serialize(open.IsInOrder),
+        }),
+        CommandLayout.FromFields(9, new ExpireSession(0, []), static (ref fields, expire) => expire with
+        {
+            Session = fields.SerializeFixed(expire.Session),
+            IsStartUnknown = fields.Serialize(expire.IsStartUnknown),
+            Started = fields.SerializeWith(expire.Started, TokensLayout.Write, TokensLayout.Read),
+        }),
+        CommandLayout.FromMethods<GrantLeases>(10, GrantLeasesLayout.Write, GrantLeasesLayout.Read),
+        CommandLayout.FromMethods<AckRuns>(11, AckRunsLayout.Write, AckRunsLayout.Read),
+        CommandLayout.FromMethods<ReleaseRuns>(12, ReleaseRunsLayout.Write, ReleaseRunsLayout.Read),
+    ];
+}

@@ -1,0 +1,46 @@
+using System.Buffers;
+using Sched.Engine;
+
+namespace Sched.Wire.Format;
+
+/// <summary>
+/// The calendar part of a planning step: <c>revision varint | outcome of skipped 1 | n x (first ms varint | last ms
+/// varint | count varint | is lower bound 1)</c>.
+/// </summary>
+internal static class CalendarPlanLayout
+{
+    private const int MergedBytesMin = 4;
+
+    public static void Write(IBufferWriter<byte> output, CalendarPlan plan)
+    {
+        output.WriteVarint64(plan.Revision);
+        output.WriteByte((byte)plan.SkippedAs);
+        output.WriteVarint((uint)plan.Merged.Length);
+        foreach (var merged in plan.Merged)
+        {
+            output.WriteVarint64(merged.FirstMs);
+            output.WriteVarint64(merged.LastMs);
+            output.WriteVarint32(merged.Count);
+            output.WriteBool(merged.IsAtLeast);
+        }
+    }
+
+    public static CalendarPlan Read(ref ByteReader input)
+    {
+        var plan = new CalendarPlan(input.ReadVarint64("calendar revision"))
+        {
+            SkippedAs = (ScheduleOutcome)input.ReadByte("outcome"),
+            Merged = new SkippedOccurrences[input.ReadCount(MergedBytesMin, "merged")],
+        };
+        foreach (ref var merged in plan.Merged.AsSpan())
+        {
+            merged = new SkippedOccurrences(
+                input.ReadVarint64("first merged"), input.ReadVarint64("last merged"), input.ReadVarint32("merged"),
+                input.ReadBool("is lower bound"));
+        }
+
+        return Enum.IsDefined(plan.SkippedAs)
+            ? plan
+            : throw input.Corrupt("outcome", $"unknown value {(byte)plan.SkippedAs}");
+    }
+}
