@@ -24,6 +24,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
     private long _pinnedSnapshot;
     private long _lastSnapshot;
     private long _appliedIndex;
+    private long _liveRunCount;
     private long _appliedTerm;
     private volatile bool _reportsChanges;
 
@@ -41,6 +42,9 @@ public sealed class EngineHost : ILogApplier, IDisposable
     public long AppliedIndex => Volatile.Read(ref _appliedIndex);
 
     public long AppliedTerm => Volatile.Read(ref _appliedTerm);
+
+    /// <summary>The number of unfinished jobs after the last applied entry. Never waits for the apply thread.</summary>
+    public long LiveRunCount => Volatile.Read(ref _liveRunCount);
 
     /// <summary>
     /// Identifies the compiled engine binaries. The version number is not enough, because two builds of the same
@@ -254,6 +258,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
             Apply(header, entry, results, effects);
             _isConsistent = true;
             Volatile.Write(ref _appliedTerm, entry.Term);
+            Volatile.Write(ref _liveRunCount, _engine.Runs.LiveCount);
             Volatile.Write(ref _appliedIndex, index);
             var full = context is null ? [] : FindFullSessions(entry, results);
             return new AppliedEntry(
@@ -375,6 +380,7 @@ public sealed class EngineHost : ILogApplier, IDisposable
         _engine = state.Engine;
         _isConsistent = true;
         Digests.Begin(state.Index);
+        Volatile.Write(ref _liveRunCount, _engine.Runs.LiveCount);
         Volatile.Write(ref _appliedIndex, state.Index);
         Volatile.Write(ref _appliedTerm, state.Term);
     }

@@ -97,7 +97,8 @@ internal sealed partial class NodeAlerts(string node, TimeProvider time, ILogger
 
     /// <summary>
     /// Memory that the kernel cannot reclaim has reached 80% of the limit of this node's cgroup or machine, or the
-    /// managed heap has reached 80% of <c>DOTNET_GCHeapHardLimit</c>. The alert resolves below 77%.
+    /// managed heap, with a reserve for finishing all jobs, has reached 80% of <c>DOTNET_GCHeapHardLimit</c>.
+    /// The alert resolves below 77%.
     /// </summary>
     /// <remarks>
     /// <see href="docs/operate/capacity-planning.md">Add memory</see> to all nodes, or run waiting jobs and shorten

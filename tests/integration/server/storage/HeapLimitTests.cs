@@ -11,7 +11,7 @@ public sealed class HeapLimitTests
     private const int JobsPerRequest = 1_000;
 
     [Fact]
-    public async Task A_node_at_its_heap_limit_rejects_jobs_and_restarts_with_all_accepted_jobs()
+    public async Task A_node_at_its_heap_limit_rejects_jobs_and_can_restart_and_finish_all_accepted_jobs()
     {
         using var cluster = new ScheddCluster(1);
         var node = cluster[0];
@@ -34,5 +34,10 @@ public sealed class HeapLimitTests
         node.Process.Kill();
         node.Start();
         Assert.Equal(accepted, (await (await cluster.LeaderAsync()).Api.GetClusterAsync()).UnfinishedJobs);
+
+        await node.Api.ChangeAsync(new() { Id = "all", Filter = new() { Queue = "default" }, Cancel = new() });
+        await Eventually.HoldsAsync(
+            async () => (await node.Api.GetClusterAsync()).UnfinishedJobs == 0, "all jobs are cancelled",
+            TimeSpan.FromMinutes(10));
     }
 }

@@ -406,7 +406,7 @@ public sealed partial class LimitTests
         var takes = EngineRows.GetValueOrDefault(row) ?? RequestRows.GetValueOrDefault(row);
         Assert.True(takes is not null, $"Limits.{name} has no row here.");
         Assert.True(takes(limit), $"{limit} is rejected.");
-        var beyond = name.EndsWith("Min", StringComparison.Ordinal) ? limit - 1 : limit + 1;
+        var beyond = name.StartsWith("Min", StringComparison.Ordinal) ? limit - 1 : limit + 1;
         Assert.True(isDefault || !takes(beyond), $"{beyond} is taken.");
     }
 
